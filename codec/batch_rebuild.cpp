@@ -7,7 +7,7 @@
 namespace codec {
 
 BatchWriter begin_rebuild(const RecordBatchHeader& source) {
-  return BatchWriter(static_cast<Compression>(source.attributes & compression_mask), {}, Effort::fast);
+  return BatchWriter(source.compression(), {}, Effort::fast);
 }
 
 std::vector<std::byte> finish_rebuild(BatchWriter& writer, const RecordBatchHeader& source, std::int32_t sequence,

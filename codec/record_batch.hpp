@@ -5,6 +5,8 @@
 #include <span>
 #include <type_traits>
 
+#include "codec/compression.hpp"
+
 namespace codec {
 
 // The fixed head of a record batch of magic 2, laid over the wire bytes.
@@ -38,6 +40,7 @@ struct RecordBatchHeader {
   bool is_transactional() const { return (attributes & transactional_bit) != 0; }
   bool is_control() const { return (attributes & control_bit) != 0; }
   bool has_delete_horizon() const { return (attributes & delete_horizon_bit) != 0; }
+  Compression compression() const { return static_cast<Compression>(attributes & compression_mask); }
   std::int64_t last_offset() const { return base_offset + last_offset_delta; }
   // Bytes of the whole batch.
   std::int64_t size() const;

@@ -30,7 +30,7 @@ RecordReader::RecordReader(std::span<const std::byte> batch) : failed_(!is_intac
   records_left_ = header_.record_count;
   if (records_left_ == 0) return;  // Kafka does not look at the payload of an empty batch
   const auto payload = batch.subspan(sizeof header_);
-  const auto compression = static_cast<Compression>(header_.attributes & compression_mask);
+  const auto compression = header_.compression();
   if (compression == Compression::none) {
     input_ = payload;
   } else {

@@ -20,12 +20,6 @@ void append_varint(Bytes& out, std::int64_t value) {
   out.insert(out.end(), bytes, bytes + write_varint(bytes, value));
 }
 
-std::int64_t read_varint(Cursor& in) {
-  const auto value = decode_varint<std::int32_t>([&] { return in.integer<std::uint8_t>(); });
-  if (!value) in.fail(Cursor::Status::malformed);
-  return value.value_or(0);
-}
-
 void append_text(Bytes& out, const std::string& text) {
   append_varint(out, static_cast<std::int64_t>(text.size()));
   const auto bytes = std::as_bytes(std::span(text));

@@ -4,6 +4,8 @@
 #include <optional>
 #include <type_traits>
 
+#include "codec/cursor.hpp"
+
 // The zigzag varints that hold lengths and deltas inside records.
 namespace codec {
 
@@ -30,6 +32,12 @@ std::optional<Integer> decode_varint(NextByte next_byte) {
     if (byte < 0x80) return static_cast<Integer>(bits >> 1) ^ -static_cast<Integer>(bits & 1);
   }
   return std::nullopt;
+}
+
+inline std::int32_t read_varint(Cursor& in) {
+  const auto value = decode_varint<std::int32_t>([&] { return in.integer<std::uint8_t>(); });
+  if (!value) in.fail(Cursor::Status::malformed);
+  return value.value_or(0);
 }
 
 }  // namespace codec

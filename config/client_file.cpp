@@ -45,16 +45,21 @@ ClientFile unreadable(const std::string& path, const std::string& problem) {
 
 }  // namespace
 
-Parsed<std::string> read_small_file(const std::string& path) {
+Parsed<std::string> read_file_start(const std::string& path, std::size_t size_max) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return {{}, unreadable_file_problem(errno)};
   // In pieces, because a service reads its users' files every second.
   std::string text;
-  for (std::array<char, 4096> piece{}; file && text.size() <= properties_size_max;)
+  for (std::array<char, 4096> piece{}; file && text.size() <= size_max;)
     text.append(piece.data(), static_cast<std::size_t>(file.read(piece.data(), piece.size()).gcount()));
   if (file.bad()) return {{}, unreadable_file_problem(errno)};
-  if (text.size() > properties_size_max) return {{}, "is larger than 1 MiB"};
   return {std::move(text), {}};
+}
+
+Parsed<std::string> read_small_file(const std::string& path) {
+  auto text = read_file_start(path, properties_size_max);
+  if (text.value && text.value->size() > properties_size_max) return {{}, "is larger than 1 MiB"};
+  return text;
 }
 
 const Property* ClientFile::find(std::string_view key) const {

@@ -7,6 +7,8 @@
 
 namespace config {
 
+// Stops soon after `size_max` bytes, so that an endless pipe ends too.
+Parsed<std::string> read_file_start(const std::string& path, std::size_t size_max);
 // Reads a file or pipe of at most 1 MiB.
 Parsed<std::string> read_small_file(const std::string& path);
 

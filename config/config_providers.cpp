@@ -10,15 +10,7 @@ namespace {
 
 constexpr int variables_max = 100;
 
-std::set<std::string> split_names(const std::string& text) {
-  std::set<std::string> items;
-  std::istringstream stream(text);
-  for (std::string item; std::getline(stream, item, ',');) items.insert(trim_value(item));
-  items.erase("");
-  return items;
-}
-
-bool is_allowed(const std::filesystem::path& path, const std::set<std::string>& allowed) {
+bool is_allowed(const std::filesystem::path& path, const std::vector<std::string>& allowed) {
   return allowed.empty() || std::ranges::any_of(allowed, [&](const std::string& base) {
            const auto relative =
                path.lexically_normal().lexically_relative(std::filesystem::path(base).lexically_normal());
@@ -41,7 +33,7 @@ class Providers {
       : file_(file),
         environment_(environment),
         read_file_(read_file),
-        names_(split_names(file.value("config.providers"))) {}
+        names_(split_values(file.value("config.providers"))) {}
 
   Parsed<std::string> expand(std::string_view text, const Place& place) {
     std::string value;
@@ -51,7 +43,7 @@ class Providers {
       if (end == std::string_view::npos) break;
       const std::string variable(text.substr(begin + 2, end - begin - 2));
       const auto name = variable.substr(0, variable.find(':'));
-      if (name != variable && names_.contains(name)) {
+      if (name != variable && std::ranges::count(names_, name) > 0) {
         // Messages quote the variable, which must not have swallowed a later JAAS option.
         if (variable.find_first_of("=\"'") != std::string::npos) return {{}, "a variable lacks its closing brace"};
         if (++variables_ > variables_max) return {{}, "the file has more than 100 variables"};
@@ -103,7 +95,7 @@ class Providers {
                   "org.apache.kafka.common.config.provider"};
     if (colon == std::string::npos) return {{}, "write ${" + name + ":PATH:KEY}"};
     const auto path = reference.substr(0, colon) + (is_directory ? "/" + key : "");
-    if (!is_allowed(path, split_names(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
+    if (!is_allowed(path, split_values(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
     const auto text = read_file_(path);
     if (!text.value) return {{}, "its file " + text.problem};
     return is_directory ? text : value_in(*text.value, key);
@@ -124,7 +116,7 @@ class Providers {
   ClientFile& file_;
   const Environment& environment_;
   const ReadFile& read_file_;
-  std::set<std::string> names_;
+  std::vector<std::string> names_;
   int variables_ = 0;
   std::size_t size_ = 0;
 };

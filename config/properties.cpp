@@ -4,6 +4,7 @@
 #include <boost/locale/utf.hpp>
 #include <charconv>
 #include <iterator>
+#include <sstream>
 
 namespace config {
 namespace {
@@ -158,6 +159,14 @@ std::string trim_value(std::string_view text) {
   while (!text.empty() && static_cast<unsigned char>(text.front()) <= ' ') text.remove_prefix(1);
   while (!text.empty() && static_cast<unsigned char>(text.back()) <= ' ') text.remove_suffix(1);
   return std::string(text);
+}
+
+std::vector<std::string> split_values(const std::string& text) {
+  std::vector<std::string> items;
+  std::istringstream stream(text);
+  for (std::string item; std::getline(stream, item, ',');) items.push_back(trim_value(item));
+  std::erase(items, "");
+  return items;
 }
 
 }  // namespace config

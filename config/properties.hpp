@@ -34,5 +34,7 @@ std::string apply_byte_order_mark(std::string_view text);
 
 // Removes spaces and control characters from both ends, as Kafka does with configuration values.
 std::string trim_value(std::string_view text);
+// The trimmed items between commas, without empty ones.
+std::vector<std::string> split_values(const std::string& text);
 
 }  // namespace config

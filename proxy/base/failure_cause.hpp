@@ -19,4 +19,9 @@ enum class FailureCause : std::uint8_t {
   needs_restore,   // of the state topic, so no setting helps
 };
 
+// Of an HTTP response.
+constexpr bool is_temporary_status(long status) {
+  return status >= 500 || status == 408 || status == 429;
+}
+
 }  // namespace proxy

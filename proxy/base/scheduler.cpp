@@ -5,14 +5,11 @@
 #include "proxy/base/finally.hpp"
 
 namespace proxy {
-namespace {
 
 Async<> notify_after(Async<> task, Signal& finished) {
   const Finally notify([&finished] { finished.notify(); });
   co_await task;
 }
-
-}  // namespace
 
 Scheduler::Waiter::~Waiter() = default;
 

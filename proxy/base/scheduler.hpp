@@ -145,6 +145,8 @@ class Semaphore {
   std::list<Signal> turns_;  // one for each waiting caller
 };
 
+// Notifies `finished` when `task` has ended, also with an exception.
+Async<> notify_after(Async<> task, Signal& finished);
 // Awaits `task` for at most `timeout`, then cancels it. Returns whether it finished.
 Async<bool> finishes_within(Scheduler& scheduler, Scheduler::Duration timeout, Async<> task);
 

@@ -60,6 +60,10 @@ std::vector<std::string> texts_of(const std::vector<Finding>& findings) {
   return texts;
 }
 
+std::string count_of(std::size_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
 std::string list_of(const std::set<std::string>& names) {
   constexpr std::ptrdiff_t names_max = 10;
   const auto count = std::ssize(names);

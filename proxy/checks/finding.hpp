@@ -68,5 +68,7 @@ std::vector<std::string> texts_of(const std::vector<Finding>& findings);
 
 // "a, b, c and 4 more".
 std::string list_of(const std::set<std::string>& names);
+// "1 topic", "2 topics".
+std::string count_of(std::size_t count, std::string_view noun);
 
 }  // namespace proxy

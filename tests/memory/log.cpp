@@ -245,8 +245,7 @@ std::vector<kafka::ProducerState> Log::producers() const {
   std::vector<kafka::ProducerState> states;
   states.reserve(producers_.size());
   for (const auto& [id, producer] : producers_)
-    states.push_back({id, producer.epoch, producer.last_sequence(), producer.coordinator_epoch,
-                      producer.recent.empty() ? -1 : producer.recent.back().timestamp});
+    states.push_back({id, producer.epoch, producer.last_sequence(), producer.coordinator_epoch});
   return states;
 }
 

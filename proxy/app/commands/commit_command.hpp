@@ -1,5 +1,5 @@
 #pragma once
-#include <list>
+#include <functional>
 
 #include "proxy/app/console/commands.hpp"
 #include "proxy/jobs/merge/groups/sources.hpp"
@@ -16,9 +16,9 @@ struct CommitCommand {
   Format format = Format::text;
 };
 
-// Adds two clients for each prepared merge to `clients`, which must outlive the result.
-std::vector<group_move::NamedMerge> connect_merges(EventLoop& loop, const std::vector<MergeCommand>& merges,
-                                                   std::list<kafka::WireClient>& clients);
+// Connects the merges, and returns the exit code of `run`. If that throws, the message begins with `unchanged`.
+int run_on_merges(CommitCommand& command, const std::string& unchanged,
+                  const std::function<int(EventLoop&, std::vector<group_move::NamedMerge>)>& run);
 
 // Asks the operator, and shows `offsets` again unless they have just been printed on the same terminal.
 bool confirm_commit(const CommitCommand& command, const std::string& offsets, const std::string& refusals);

@@ -4,28 +4,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
-#include "config/parse.hpp"
+#include "config/client_file.hpp"
 #include "proxy/base/output.hpp"
 
 namespace proxy {
 namespace {
-
-// Stops after the limit, which the conversion reports, so that an endless pipe ends too.
-config::Parsed<std::string> read_import_input(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return {{}, config::unreadable_file_problem(errno)};
-  std::string text;
-  for (std::array<char, 4096> piece{}; file && text.size() <= config::conversion::input_size_max;)
-    text.append(piece.data(), static_cast<std::size_t>(file.read(piece.data(), piece.size()).gcount()));
-  if (file.bad()) return {{}, config::unreadable_file_problem(errno)};
-  return {std::move(text), {}};
-}
 
 [[noreturn]] void throw_write_error(const std::string& path, int error) {
   throw std::system_error(error, std::generic_category(), path + " cannot be written");
@@ -76,7 +63,7 @@ int import_config(const ConfigImportCommand& command) {
   }
   std::vector<config::conversion::InputFile> inputs;
   for (const auto& path : command.files) {
-    auto text = read_import_input(path);
+    auto text = config::read_file_start(path, config::conversion::input_size_max);  // convert() refuses more
     if (!text.value) {
       complain(path + " " + text.problem);
       return exit_usage;

@@ -104,7 +104,7 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
     const auto& estimate = estimates[i];
     print(fmt::format("{}: {} at the destination, {}, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
                       topics[i].name, action_text(topics[i]),
-                      cutover::count_of(static_cast<std::size_t>(topics[i].partitions), "partition"), estimate.offsets,
+                      count_of(static_cast<std::size_t>(topics[i].partitions), "partition"), estimate.offsets,
                       estimate.markers,
                       estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
                       method_text(estimate), time_text(estimate), disk_text(estimate)));
@@ -122,7 +122,7 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
   }
   print("at the peak about " + disk_text(total));
   print(fmt::format("{}, {} offsets, about {:.0f} markers: {}, on brokers as fast as the benchmark's",
-                    cutover::count_of(topics.size(), "topic"), total.offsets, total.markers, time_text(total)));
+                    count_of(topics.size(), "topic"), total.offsets, total.markers, time_text(total)));
 }
 
 }  // namespace

@@ -1,10 +1,9 @@
 #include "proxy/app/commands/group_move.hpp"
 
-#include <csignal>
 #include <cstdio>
 
-#include "proxy/app/commands/mirror_common.hpp"
 #include "proxy/app/console/text/group_move_output.hpp"
+#include "proxy/app/console/text/refusal_text.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/jobs/merge/groups/group_move.hpp"
 
@@ -42,25 +41,17 @@ int plan_and_commit(EventLoop& loop, group_move::GroupMove& move, const GroupMov
     print(refusals_text(plans, request) + (command.mode == CommitMode::dry_run
                                                ? "This was a dry run, so nothing was committed."
                                                : fmt::format("Groups moved: {} of {}.", moved, plans.size())));
-  if (is_text) std::fputs(explain_line(plans, request).c_str(), stdout);
+  if (is_text) std::fputs(explain_line(plans, request.accepted).c_str(), stdout);
   return is_declined ? exit_failed : exit_code_of(plans, request);
 }
 
 }  // namespace
 
 int move_groups(GroupMoveCommand command) {
-  signal(SIGPIPE, SIG_IGN);
-  for (auto& one : command.merges)
-    if (!prepare(one, one.merge)) return exit_usage;
-  try {
-    EventLoop loop;
-    std::list<kafka::WireClient> clients;
-    group_move::GroupMove move(connect_merges(loop, command.merges, clients), command.request);
+  return run_on_merges(command, "no group was moved", [&](EventLoop& loop, auto merges) {
+    group_move::GroupMove move(std::move(merges), command.request);
     return plan_and_commit(loop, move, command);
-  } catch (const std::runtime_error& error) {
-    complain(std::string("no group was moved: ") + error.what());
-    return exit_failed;
-  }
+  });
 }
 
 }  // namespace proxy

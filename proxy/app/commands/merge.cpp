@@ -16,10 +16,6 @@
 namespace proxy {
 namespace {
 
-std::string amount(std::uint64_t count, const char* noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 // The topics with a problem come first, so that the limit does not hide them.
 std::string topic_lines(const MirrorStatus& status, const std::string& into) {
   constexpr std::size_t lines_max = 10;
@@ -54,7 +50,7 @@ std::string cause_text(const MirrorStatus& status) {
 std::string summary(const CopyResult& result, const std::string& into, double seconds,
                     const std::string& verify_command) {
   const auto& status = result.status;
-  const auto copied = fmt::format("This run copied {} in {}.\n{}", amount(status.total.records, "record"),
+  const auto copied = fmt::format("This run copied {} in {}.\n{}", count_of(status.total.records, "record"),
                                   duration_text(seconds), topic_lines(status, into));
   if (result.exit_code != exit_done)
     return fmt::format("\nThe merge is not complete. {}{}", copied, cause_text(status));
@@ -62,8 +58,8 @@ std::string summary(const CopyResult& result, const std::string& into, double se
   const bool has_left_out = std::ranges::any_of(status.findings, is_skip) ||
                             status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;
   return fmt::format("\nMerged {}{} {}To keep merging, leave out --once. To check the result:\n  {}",
-                     amount(status.topics.size(), "topic"), has_left_out ? ", except what the log names." : ".", copied,
-                     log::printable(verify_command));
+                     count_of(status.topics.size(), "topic"), has_left_out ? ", except what the log names." : ".",
+                     copied, log::printable(verify_command));
 }
 
 }  // namespace

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <csignal>
 #include <cstdio>
 
-#include "proxy/app/commands/mirror_common.hpp"
 #include "proxy/app/console/text/offset_import_output.hpp"
+#include "proxy/app/console/text/refusal_text.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/jobs/merge/import/offset_import.hpp"
 
@@ -36,25 +35,17 @@ int plan_and_import(EventLoop& loop, offset_import::OffsetImport& importer, cons
                ? "This was a dry run, so nothing was committed."
                : fmt::format("Merges imported: {} of {}.", std::ranges::count(plans, true, &ImportPlan::is_committed),
                              plans.size())));
-  if (command.format == Format::text) std::fputs(explain_line(plans, request).c_str(), stdout);
+  if (command.format == Format::text) std::fputs(explain_line(plans, request.accepted).c_str(), stdout);
   return is_declined ? exit_failed : exit_code_of(plans, request);
 }
 
 }  // namespace
 
 int import_offsets(OffsetImportCommand command) {
-  signal(SIGPIPE, SIG_IGN);
-  for (auto& one : command.merges)
-    if (!prepare(one, one.merge)) return exit_usage;
-  try {
-    EventLoop loop;
-    std::list<kafka::WireClient> clients;
-    offset_import::OffsetImport importer(connect_merges(loop, command.merges, clients), command.request);
+  return run_on_merges(command, "no offset was imported", [&](EventLoop& loop, auto merges) {
+    offset_import::OffsetImport importer(std::move(merges), command.request);
     return plan_and_import(loop, importer, command);
-  } catch (const std::runtime_error& error) {
-    complain(std::string("no offset was imported: ") + error.what());
-    return exit_failed;
-  }
+  });
 }
 
 }  // namespace proxy

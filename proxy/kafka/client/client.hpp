@@ -92,6 +92,8 @@ class Client {
   // ---- Logs: with retries, at the current leader
 
   Async<std::int64_t> offset(const TopicPartition& partition, OffsetSpec spec);
+  // Of a topic's first partitions.
+  Async<std::vector<std::int64_t>> offsets(const std::string& topic, std::int32_t partitions, OffsetSpec spec);
   Async<Fetched> read(const TopicPartition& partition, FetchRequest request);
 
   // ---- Topics (topics.cpp)

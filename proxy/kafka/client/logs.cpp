@@ -99,6 +99,12 @@ Async<std::int64_t> Client::offset(const TopicPartition& partition, OffsetSpec s
   });
 }
 
+Async<std::vector<std::int64_t>> Client::offsets(const std::string& topic, std::int32_t partitions, OffsetSpec spec) {
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition one{topic, 0}; one.partition < partitions; ++one.partition) pending.push_back(offset(one, spec));
+  return gather(std::move(pending));
+}
+
 Async<Fetched> Client::read(const TopicPartition& partition, FetchRequest request) {
   return retry([this, partition = partition, request](Freshness freshness) {
     return read_once(*this, partition, request, freshness);

@@ -147,7 +147,6 @@ struct ProducerState {
   std::int32_t producer_epoch;
   std::int32_t last_sequence;
   std::int32_t coordinator_epoch;
-  std::int64_t last_timestamp = -1;  // of its last batch
 };
 
 // `count` abort markers, whose coordinator epochs rise by `step`.

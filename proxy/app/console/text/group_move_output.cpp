@@ -47,12 +47,6 @@ std::string refusals_text(const std::vector<GroupPlan>& plans, const Request& re
   return text;
 }
 
-std::string explain_line(const std::vector<GroupPlan>& plans, const Request& request) {
-  ExplainHint hint;
-  for (const auto& plan : plans) note_objections(hint, plan.objections, request.accepted);
-  return hint.line();
-}
-
 std::string plans_json(const std::vector<GroupPlan>& plans, const Request& request) {
   namespace json = boost::json;
   json::array all;

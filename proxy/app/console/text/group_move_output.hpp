@@ -6,8 +6,6 @@ namespace proxy::group_move {
 
 std::string offsets_text(const std::vector<GroupPlan>& plans, const Request& request);
 std::string refusals_text(const std::vector<GroupPlan>& plans, const Request& request);
-// The last line, or nothing if no plan has a refusal.
-std::string explain_line(const std::vector<GroupPlan>& plans, const Request& request);
 std::string plans_json(const std::vector<GroupPlan>& plans, const Request& request);
 int exit_code_of(const std::vector<GroupPlan>& plans, const Request& request);
 

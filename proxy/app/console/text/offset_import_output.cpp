@@ -77,12 +77,6 @@ std::string objections_text(const std::vector<ImportPlan>& plans, const ImportRe
   return text;
 }
 
-std::string explain_line(const std::vector<ImportPlan>& plans, const ImportRequest& request) {
-  ExplainHint hint;
-  for (const auto& plan : plans) note_objections(hint, plan.objections, request.accepted);
-  return hint.line();
-}
-
 std::string imports_json(const std::vector<ImportPlan>& plans, const ImportRequest& request) {
   namespace json = boost::json;
   json::array all;

@@ -23,11 +23,6 @@ std::string refused_text(const Objections::value_type& objection) {
          (refusal.if_accepted.empty() ? "" : fmt::format(". With --accept {}, {}", refusal.code, refusal.if_accepted));
 }
 
-void note_objections(ExplainHint& hint, const Objections& objections, const std::set<Refusal>& accepted) {
-  for (const auto& [refusal, reasons] : objections)
-    hint.note(refusal.code, accepted.contains(refusal) ? Severity::warning : Severity::problem);
-}
-
 void add_objections(boost::json::object& row, const Objections& objections, const std::set<Refusal>& accepted) {
   for (const auto* key : {"refusals", "accepted"}) row[key].emplace_array();
   auto& details = row["reasons"].emplace_object();

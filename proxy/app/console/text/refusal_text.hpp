@@ -9,8 +9,16 @@ namespace proxy {
 
 std::string accepted_text(const Objections::value_type& objection);
 std::string refused_text(const Objections::value_type& objection);
-void note_objections(ExplainHint& hint, const Objections& objections, const std::set<Refusal>& accepted);
 // Adds the keys refusals, accepted and reasons.
 void add_objections(boost::json::object& row, const Objections& objections, const std::set<Refusal>& accepted);
+
+// The last line, or nothing if no plan has an objection.
+std::string explain_line(const auto& plans, const std::set<Refusal>& accepted) {
+  ExplainHint hint;
+  for (const auto& plan : plans)
+    for (const auto& [refusal, reasons] : plan.objections)
+      hint.note(refusal.code, accepted.contains(refusal) ? Severity::warning : Severity::problem);
+  return hint.line();
+}
 
 }  // namespace proxy

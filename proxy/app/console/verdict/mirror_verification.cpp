@@ -73,8 +73,7 @@ std::size_t note_all(const verification::Verdict& verdict, Checklist& checklist)
   auto total = verdict.groups.differences.size() + verdict.groups.unchecked.size();
   if (total > 0) checklist.note("", Outcome::bad, "group offsets differ, or cannot be compared");
   for (const auto& [topic, count] : verdict.differences) {
-    checklist.note(topic, count == 0 ? Outcome::good : Outcome::bad,
-                   count == 0 ? "" : cutover::count_of(count, "difference"));
+    checklist.note(topic, count == 0 ? Outcome::good : Outcome::bad, count == 0 ? "" : count_of(count, "difference"));
     total += count;
   }
   for (const auto& [topic, reason] : verdict.skipped) checklist.note(topic, Outcome::good, reason);
@@ -104,7 +103,7 @@ Async<> report_verification(const MirrorCommand& command, Connections& clusters,
   if (differences > 0 && !command.mirror.is_from_file() &&
       clusters.destination().metadata().topics.contains(positions_topic_name))
     print(merged_hint);
-  if (differences > 0) print(cutover::count_of(differences, "difference") + "\n");
+  if (differences > 0) print(count_of(differences, "difference") + "\n");
   if (report.exit_code == exit_done) print("the same\n");
   if (verdict.differences.empty() && report.exit_code == exit_failed) co_return;
   report.json["partitions"] = std::move(rows);

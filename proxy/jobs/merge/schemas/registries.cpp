@@ -48,7 +48,7 @@ Async<RegistryResponse> Registries::send(const Call& call) {
       throttled_until = std::min(throttled_until, scheduler_.now() + 10s);
       continue;
     }
-    if ((!is_temporary(response->status) && response->status != 409) || backoff > 1s) {
+    if ((!is_temporary_status(response->status) && response->status != 409) || backoff > 1s) {
       response_bytes_ += response->body.size();
       co_return std::move(*response);
     }

@@ -51,17 +51,13 @@ std::string excerpt(std::string_view text) {
   return text.size() > size_max ? shown + "..." : shown;
 }
 
-bool is_temporary(long status) {
-  return status >= 500 || status == 408 || status == 429;
-}
-
 Obstacle obstacle_of(const Call& call, const kafka::RegistryResponse& response,
                      const kafka::SchemaRegistry& destination) {
   const auto request =
       fmt::format("{} /{}", call.request.body.empty() ? "GET" : "POST", fmt::join(call.request.path, "/"));
   auto message = fmt::format("{} responds to {} with HTTP {}{}", registry_name(call.side), excerpt(request),
                              response.status, refusal_text(response));
-  if (is_temporary(response.status)) return {Obstacle::Kind::unavailable, std::move(message)};
+  if (is_temporary_status(response.status)) return {Obstacle::Kind::unavailable, std::move(message)};
   if (response.status / 100 == 2) message += ", but not with a registry's JSON";
   return {Obstacle::Kind::refused, std::move(message), remedy_for(call, response.status, destination)};
 }

@@ -18,7 +18,6 @@ struct Call {
 // A registry's text as a message may have it: short, and in printable ASCII.
 std::string excerpt(std::string_view text);
 
-bool is_temporary(long status);
 Obstacle obstacle_of(const Call& call, const kafka::RegistryResponse& response,
                      const kafka::SchemaRegistry& destination);
 

@@ -24,14 +24,10 @@ std::int32_t sequence_at(const codec::RecordBatchHeader& header, std::int64_t of
   return static_cast<std::int32_t>((header.base_sequence + (offset - header.base_offset)) & INT32_MAX);
 }
 
-codec::Compression compression_of(const codec::RecordBatchHeader& header) {
-  return static_cast<codec::Compression>(header.attributes & codec::compression_mask);
-}
-
 // Some clients leave a small batch uncompressed, so the first batch alone does not tell.
 codec::Compression first_compression(std::span<std::byte> records) {
   for (auto batch = codec::take_batch(records); !batch.empty(); batch = codec::take_batch(records)) {
-    const auto compression = compression_of(codec::load<codec::RecordBatchHeader>(batch));
+    const auto compression = codec::load<codec::RecordBatchHeader>(batch).compression();
     if (compression != codec::Compression::none && compression <= codec::Compression::zstd) return compression;
   }
   return codec::Compression::none;

@@ -27,10 +27,7 @@ Async<RenamingFacts::Feed> feed_of(MergeClusters& clusters, SelectedTopic topic)
 }
 
 Async<bool> has_had_records(kafka::Client& source, SelectedTopic topic) {
-  std::vector<Async<std::int64_t>> pending;
-  for (TopicPartition partition{topic.name}; partition.partition < topic.partitions; ++partition.partition)
-    pending.push_back(source.offset(partition, kafka::OffsetSpec::high_watermark));
-  const auto ends = co_await gather(std::move(pending));
+  const auto ends = co_await source.offsets(topic.name, topic.partitions, kafka::OffsetSpec::high_watermark);
   co_return std::ranges::any_of(ends, [](std::int64_t end) { return end > 0; });
 }
 

@@ -13,8 +13,7 @@ using namespace std::chrono_literals;
 
 constexpr auto measurement_timeout = 60s;
 
-Async<> survey_both(SurveyPass& pass, Signal& finished) {
-  const Finally notify([&finished] { finished.notify(); });
+Async<> survey_both(SurveyPass& pass) {
   co_await read_source(pass);
   co_await run_pass(pass);
 }
@@ -27,7 +26,7 @@ Async<std::string> survey_while_reachable(Facts& facts, kafka::Client& source, k
   const auto deadline = scheduler.now() + measurement_timeout;
   SurveyPass pass{facts, source, destination};
   Signal finished;
-  auto running = survey_both(pass, finished);
+  auto running = notify_after(survey_both(pass), finished);
   while (!running.is_done() && scheduler.now() < deadline) {
     co_await scheduler.wait(finished, scheduler.now() + 2s);
     if (running.is_done()) break;

@@ -14,7 +14,7 @@ Async<bool> has_grown_at_source(MirrorClusters& clusters, std::string name, Topi
   topic.destination_partitions =
       assessment::listed(clusters.destination.metadata(), topic.destination_name).partitions();
   topic.id = source.id;
-  const auto ends = co_await high_watermarks(clusters.source, name, topic.partitions);
+  const auto ends = co_await clusters.source.offsets(name, topic.partitions, kafka::OffsetSpec::high_watermark);
   co_return co_await lacks_later_records(clusters, topic, promotion, ends);
 }
 

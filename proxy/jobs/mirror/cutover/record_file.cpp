@@ -17,12 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::int32_t read_varint(codec::Cursor& in) {
-  const auto value = codec::decode_varint<std::int32_t>([&] { return in.integer<std::uint8_t>(); });
-  if (!value) in.fail(codec::Cursor::Status::malformed);
-  return value.value_or(-1);
-}
-
 boost::json::value read_base64(codec::Cursor& in) {
   const auto size = read_varint(in);
   if (size < 0) return nullptr;

@@ -84,8 +84,4 @@ std::vector<TopicPartition> partitions_of(const Topics& topics) {
   return partitions;
 }
 
-std::string count_of(std::size_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 }  // namespace proxy::cutover

@@ -88,7 +88,5 @@ Async<> for_each(const Items& items, Work work) {
 void require_none(const Problem& problem);
 // By the names at the source.
 std::vector<TopicPartition> partitions_of(const Topics& topics);
-// "1 topic", "2 topics".
-std::string count_of(std::size_t count, std::string_view noun);
 
 }  // namespace proxy::cutover

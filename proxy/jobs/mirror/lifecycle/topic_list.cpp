@@ -61,20 +61,13 @@ bool has_outgrown(const TopicRecord& promotion, const SelectedTopic& topic, cons
   return false;
 }
 
-Async<std::vector<std::int64_t>> high_watermarks(kafka::Client& client, std::string topic, std::int32_t partitions) {
-  std::vector<Async<std::int64_t>> pending;
-  for (TopicPartition partition{topic, 0}; partition.partition < partitions; ++partition.partition)
-    pending.push_back(client.offset(partition, kafka::OffsetSpec::high_watermark));
-  co_return co_await gather(std::move(pending));
-}
-
 Async<bool> lacks_later_records(MirrorClusters& clusters, SelectedTopic topic, TopicRecord promotion,
                                 std::vector<std::int64_t> ends) {
   if (!has_outgrown(promotion, topic, ends)) co_return false;
   const auto record = co_await clusters.source_record(topic, kafka::Freshness::refreshed);
   if (!is_a_copy(record) || record->source_cluster_id != clusters.destination.metadata().cluster_id) co_return true;
-  const auto live =
-      co_await high_watermarks(clusters.destination, topic.destination_name, topic.destination_partitions);
+  const auto live = co_await clusters.destination.offsets(topic.destination_name, topic.destination_partitions,
+                                                          kafka::OffsetSpec::high_watermark);
   for (std::int32_t index = 0; index < std::ssize(live); ++index)
     if (offset_of(ends, index) > offset_of(live, index)) co_return true;
   co_return false;

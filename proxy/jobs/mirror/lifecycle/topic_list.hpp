@@ -57,8 +57,6 @@ std::string released_list_id(const TopicRecord& record);
 // Whether the source of a promoted topic, with these high watermarks, has records after the cutover.
 bool has_outgrown(const TopicRecord& promotion, const SelectedTopic& topic, const std::vector<std::int64_t>& ends);
 
-// The high watermarks of a topic's first partitions.
-Async<std::vector<std::int64_t>> high_watermarks(kafka::Client& client, std::string topic, std::int32_t partitions);
 // The same as has_outgrown(), except that a source which `reverse` has made a copy may grow with the promoted topic.
 Async<bool> lacks_later_records(MirrorClusters& clusters, SelectedTopic topic, TopicRecord promotion,
                                 std::vector<std::int64_t> ends);

@@ -24,10 +24,6 @@ constexpr std::size_t null_record_size_max = 18;  // bytes
 // A longer hole gets batches of its own, which can be compressed whatever codec the topic's consumers support.
 constexpr std::int64_t inline_hole_max = 1000;
 
-Compression compression_of(const RecordBatchHeader& header) {
-  return static_cast<Compression>(header.attributes & codec::compression_mask);
-}
-
 bool has_valid_crc(std::span<const std::byte> batch) {
   return codec::crc32c(batch.subspan(offsetof(RecordBatchHeader, attributes))) ==
          codec::load<RecordBatchHeader>(batch).crc;
@@ -89,17 +85,17 @@ std::optional<Write> WritePlan::next() {
 bool WritePlan::is_small(std::size_t index) const {
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
   return batches_[index].size() <
-         (is_bulk_ && compression_of(head) == Compression::none ? small_bulk_batch : small_batch);
+         (is_bulk_ && head.compression() == Compression::none ? small_bulk_batch : small_batch);
 }
 
 // Whether the batch at `index` can join the one before it.
 bool WritePlan::is_mergeable(std::size_t index, Compression compression) const {
   if (index >= batches_.size()) return false;
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
-  if (filler_ == Filler::null_records) return compression_of(head) == compression;
+  if (filler_ == Filler::null_records) return head.compression() == compression;
   if (!is_small(index)) return false;
   if (compression != Compression::none && batches_.size() < lagging_batch_count) return false;
-  return compression_of(head) == compression &&
+  return head.compression() == compression &&
          head.base_offset == codec::load<RecordBatchHeader>(batches_[index - 1]).last_offset() + 1;
 }
 
@@ -108,7 +104,7 @@ bool WritePlan::needs_rewrite() const {
   const auto size = batches_[index_].size();
   return !is_dense(head) || head.base_offset < position_ || head.has_append_time() || head.last_offset() >= limit_ ||
          (size > batch_size_max_ && head.record_count > 1) ||
-         (is_small(index_) && is_mergeable(index_ + 1, compression_of(head)));
+         (is_small(index_) && is_mergeable(index_ + 1, head.compression()));
 }
 
 void WritePlan::open_batch() {
@@ -144,7 +140,7 @@ bool WritePlan::record_fits(std::size_t written) const {
   const auto hole = record_.offset - position_;
   return hole <= (filler_ == Filler::markers ? 0 : inline_hole_max) &&
          written + static_cast<std::size_t>(hole) * null_record_size_max + record_.content_size <=
-             rewritten_size_max(compression_of(header()));
+             rewritten_size_max(header().compression());
 }
 
 Write WritePlan::fill_hole(std::int64_t end, std::int32_t epoch) {
@@ -184,7 +180,7 @@ Write WritePlan::pass_batch() {
 }
 
 Write WritePlan::rewrite_records() {
-  const auto compression = compression_of(header());
+  const auto compression = header().compression();
   codec::BatchWriter writer(compression,
                             filler_ == Filler::markers ? std::nullopt : std::optional(seed_base_timestamp));
   Write write{Write::Kind::records, position_, position_};

@@ -118,7 +118,7 @@ Async<> ListKeeper::measure(SelectedTopic topic, TopicRecord promotion) {
 }
 
 Async<> ListKeeper::compare_ends(const SelectedTopic& topic, const TopicRecord& promotion) {
-  const auto ends = co_await high_watermarks(clusters_.source, topic.name, topic.partitions);
+  const auto ends = co_await clusters_.source.offsets(topic.name, topic.partitions, kafka::OffsetSpec::high_watermark);
   // A real failover of all topics leaves later records at the source too, so only further growth counts then.
   if (!has_copies_ && final_ends_.try_emplace(topic.name, ends).first->second == ends) co_return;
   const bool has_grown = co_await lacks_later_records(clusters_, topic, promotion, ends);

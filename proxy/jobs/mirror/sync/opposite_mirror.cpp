@@ -37,10 +37,8 @@ Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::option
 }
 
 Async<bool> LoopCheck::is_empty() {
-  std::vector<Async<std::int64_t>> pending;
-  for (TopicPartition partition{topic_.name, 0}; partition.partition < topic_.partitions; ++partition.partition)
-    pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::high_watermark));
-  const auto ends = co_await gather(std::move(pending));
+  const auto ends =
+      co_await clusters_.source.offsets(topic_.name, topic_.partitions, kafka::OffsetSpec::high_watermark);
   co_return std::ranges::all_of(ends, [](std::int64_t end) { return end == 0; });
 }
 

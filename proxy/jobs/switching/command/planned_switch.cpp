@@ -140,7 +140,6 @@ class PlannedSwitch final : public cutover::Operation {
     for (const auto& instance : clients.instances) names.insert(instance.name);
     std::size_t members = 0;
     for (const auto& one : clients.groups) members += one.description.members.size();
-    using cutover::count_of;
     report_.plan = {
         fmt::format("prepare {} with {} at the destination, served by {}: {}", count_of(clients.groups.size(), "group"),
                     count_of(members, "member"), count_of(names.size(), "instance"), list_of(names)),

@@ -105,10 +105,7 @@ class FormerTopics {
 
   Async<> compare(const Topic& topic, std::set<std::string>& grown) {
     if (!topic.record.is_sealed()) co_return;
-    std::vector<Async<std::int64_t>> pending;
-    for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
-      pending.push_back(former_.offset(partition, kafka::OffsetSpec::high_watermark));
-    const auto ends = co_await gather(std::move(pending));
+    const auto ends = co_await former_.offsets(topic.name, topic.partitions, kafka::OffsetSpec::high_watermark);
     const auto& cutover_offsets = topic.record.cutover.offsets;
     for (std::size_t i = 0; i < ends.size(); ++i)
       if (ends[i] > (i < cutover_offsets.size() ? cutover_offsets[i] : 0))

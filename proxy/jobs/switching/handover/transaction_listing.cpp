@@ -15,10 +15,7 @@ Async<std::vector<kafka::Leader>> confirm_coordinators(kafka::Client& source) {
   const std::string log = "__transaction_state";
   try {
     const auto topic = co_await source.topic(log, kafka::Freshness::refreshed);
-    std::vector<Async<std::int64_t>> pending;
-    for (kafka::TopicPartition partition{log, 0}; partition.partition < topic.partitions(); ++partition.partition)
-      pending.push_back(source.offset(partition, kafka::OffsetSpec::log_start));
-    co_await gather(std::move(pending));
+    co_await source.offsets(log, topic.partitions(), kafka::OffsetSpec::log_start);
     co_return topic.leaders;
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;

@@ -40,11 +40,6 @@ kafka::Configs journal_settings() {
   return settings;
 }
 
-Async<> notify_after(Async<> task, Signal& finished) {
-  const Finally notify([&] { finished.notify(); });
-  co_await task;
-}
-
 TopicPartition journal_partition() {
   return {switch_journal_name, 0};
 }

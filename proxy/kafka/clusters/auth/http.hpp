@@ -32,10 +32,6 @@ struct HttpResponse {
   std::string body;
 };
 
-constexpr bool is_temporary_status(long status) {
-  return status >= 500 || status == 408 || status == 429;
-}
-
 // Keeps its connection open between requests, so that TLS and its certificate authorities are set up once. For one
 // thread at a time.
 class HttpClient {

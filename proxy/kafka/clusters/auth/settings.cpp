@@ -106,11 +106,7 @@ bool Settings::flag(const std::string& name, bool fallback) const {
 }
 
 std::vector<std::string> Settings::list(const std::string& name) const {
-  std::vector<std::string> items;
-  std::istringstream stream(get(name));
-  for (std::string item; std::getline(stream, item, ',');) items.push_back(config::trim_value(item));
-  std::erase(items, "");
-  return items;
+  return config::split_values(get(name));
 }
 
 Result<Security> read_security(const config::Cluster& cluster) {

@@ -107,8 +107,7 @@ struct DescribeProducers : Api<Lane::offsets, TopicPartition, Nothing, std::vect
       Value producers;
       for (const auto& producer : fields["ActiveProducers"].elements)
         producers.push_back({producer["ProducerId"].number, int32_of(producer["ProducerEpoch"]),
-                             int32_of(producer["LastSequence"]), int32_of(producer["CoordinatorEpoch"]),
-                             producer["LastTimestamp"].number});
+                             int32_of(producer["LastSequence"]), int32_of(producer["CoordinatorEpoch"])});
       results.emplace(std::move(partition), result(fields, std::move(producers)));
     });
     return results;
