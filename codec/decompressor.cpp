@@ -5,7 +5,6 @@
 #include <zstd.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/endian/arithmetic.hpp>
 #include <cstring>
 #include <new>

@@ -2,8 +2,6 @@
 
 #include <boost/regex.hpp>
 #include <filesystem>
-#include <set>
-#include <sstream>
 
 namespace config {
 namespace {

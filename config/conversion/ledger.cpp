@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
-#include <tuple>
 
 namespace config::conversion {
 namespace {

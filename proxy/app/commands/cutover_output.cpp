@@ -7,7 +7,6 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
-#include "proxy/app/commands/mirror_common.hpp"
 #include "proxy/app/commands/question.hpp"
 #include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/presentation.hpp"

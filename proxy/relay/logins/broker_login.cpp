@@ -1,7 +1,5 @@
 #include "proxy/relay/logins/broker_login.hpp"
 
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <utility>
 

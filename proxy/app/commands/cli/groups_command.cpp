@@ -1,4 +1,3 @@
-#include "config/patterns.hpp"
 #include "proxy/app/commands/cli/commit_arguments.hpp"
 #include "proxy/app/commands/group_move.hpp"
 #include "proxy/app/console/options/copy_options.hpp"

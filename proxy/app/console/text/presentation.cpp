@@ -4,8 +4,6 @@
 
 #include <boost/json/object.hpp>
 
-#include "proxy/base/log.hpp"
-
 namespace proxy {
 
 std::string count_text(std::uint64_t count, std::size_t width) {

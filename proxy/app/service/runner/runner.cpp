@@ -7,7 +7,6 @@
 #include "proxy/base/recent.hpp"
 #include "proxy/jobs/copy/model/bottleneck.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/copy/model/selection.hpp"
 #include "proxy/jobs/copy/reading/catch_up.hpp"
 #include "proxy/kafka/clusters/access.hpp"
 #include "proxy/kafka/clusters/cluster_pin.hpp"

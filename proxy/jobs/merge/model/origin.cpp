@@ -1,7 +1,6 @@
 #include "proxy/jobs/merge/model/origin.hpp"
 
 #include "codec/records.hpp"
-#include "mapping/cluster_id.hpp"
 #include "mapping/state/salt.hpp"
 #include "proxy/jobs/copy/reading/kafka_log.hpp"
 #include "proxy/jobs/copy/reading/read.hpp"

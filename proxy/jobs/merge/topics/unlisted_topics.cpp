@@ -1,7 +1,5 @@
 #include "proxy/jobs/merge/topics/unlisted_topics.hpp"
 
-#include <fmt/format.h>
-
 #include "proxy/jobs/merge/model/verdict.hpp"
 #include "proxy/jobs/merge/topics/topic_findings.hpp"
 

@@ -1,7 +1,6 @@
 #include "proxy/jobs/mirror/access/owned_topics.hpp"
 
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {

@@ -1,5 +1,4 @@
 // Gives promoted topics the ACLs that the ledger has held back.
-#include <fmt/format.h>
 
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"

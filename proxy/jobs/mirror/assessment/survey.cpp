@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "proxy/base/finally.hpp"
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/assessment/survey_pass.hpp"
 

@@ -2,7 +2,6 @@
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/assessment/scope.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
-#include "proxy/jobs/mirror/assessment/validation.hpp"
 
 namespace proxy::assessment {
 namespace {

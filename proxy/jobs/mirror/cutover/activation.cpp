@@ -2,8 +2,6 @@
 
 #include <ranges>
 
-#include <fmt/format.h>
-
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"

@@ -6,7 +6,6 @@
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/model/remedies.hpp"
 #include "proxy/jobs/mirror/replication/recovery.hpp"
-#include "proxy/jobs/mirror/sync/first_copy.hpp"
 #include "proxy/jobs/mirror/sync/log_start_sync.hpp"
 #include "proxy/jobs/mirror/verify/group_comparison.hpp"
 

@@ -1,7 +1,5 @@
 #include "proxy/jobs/mirror/cutover/instances.hpp"
 
-#include <fmt/ranges.h>
-
 #include "config/patterns.hpp"
 
 #include "proxy/jobs/copy/model/errors.hpp"

@@ -1,6 +1,5 @@
 // What the commands make of the assessment.
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/assessment/survey.hpp"
 #include "proxy/jobs/mirror/cutover/claim.hpp"
 #include "proxy/jobs/mirror/cutover/operations.hpp"

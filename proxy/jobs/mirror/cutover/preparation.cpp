@@ -1,12 +1,9 @@
 #include "proxy/jobs/mirror/cutover/preparation.hpp"
 
-#include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
-#include "proxy/jobs/mirror/cutover/activation.hpp"
 #include "proxy/jobs/mirror/cutover/drain.hpp"
-#include "proxy/jobs/mirror/cutover/fence.hpp"
 #include "proxy/jobs/mirror/cutover/operations.hpp"
 #include "proxy/jobs/mirror/cutover/rollback.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"

@@ -4,7 +4,6 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/mirror/cutover/activation.hpp"
 #include "proxy/jobs/mirror/cutover/fence.hpp"
 #include "proxy/jobs/mirror/cutover/operations.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"

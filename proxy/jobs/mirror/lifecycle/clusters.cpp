@@ -7,7 +7,6 @@
 #include "proxy/base/recent.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/checkpoint.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {

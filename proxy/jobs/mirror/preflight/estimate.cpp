@@ -3,7 +3,6 @@
 #include <list>
 
 #include "proxy/jobs/copy/reading/concurrency.hpp"
-#include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/jobs/mirror/preflight/sampling.hpp"
 #include "proxy/jobs/mirror/sync/backfill.hpp"
 #include "proxy/jobs/mirror/sync/first_copy.hpp"

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <variant>
-
 #include "config/config.hpp"
 #include "config/patterns.hpp"
 #include "proxy/checks/permissions.hpp"

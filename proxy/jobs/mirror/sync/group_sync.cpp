@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 #include "proxy/jobs/mirror/verify/group_comparison.hpp"
 
 namespace proxy {

@@ -1,6 +1,5 @@
 #include "proxy/jobs/mirror/verify/existing_copy.hpp"
 
-#include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/replication/recovery.hpp"
 

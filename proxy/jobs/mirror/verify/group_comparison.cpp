@@ -1,6 +1,5 @@
 #include "proxy/jobs/mirror/verify/group_comparison.hpp"
 
-#include "proxy/jobs/copy/reading/context.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/model/group_lag.hpp"
 #include "proxy/jobs/mirror/model/mirror_selection.hpp"

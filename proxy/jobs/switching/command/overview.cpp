@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/mirror/assessment/findings.hpp"
-#include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/assessment/survey.hpp"
 #include "proxy/jobs/switching/handover/conclusion.hpp"
 #include "proxy/jobs/switching/handover/former_fence.hpp"

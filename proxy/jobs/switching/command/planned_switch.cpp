@@ -9,7 +9,6 @@
 #include "proxy/jobs/switching/command/ending.hpp"
 #include "proxy/jobs/switching/handover/former_fence.hpp"
 #include "proxy/jobs/switching/handover/obsolete.hpp"
-#include "proxy/jobs/switching/journal/confirmation.hpp"
 #include "proxy/jobs/switching/journal/formats.hpp"
 
 namespace proxy::switching {

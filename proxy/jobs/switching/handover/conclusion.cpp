@@ -11,7 +11,6 @@
 #include "proxy/jobs/switching/handover/left_fences.hpp"
 #include "proxy/jobs/switching/journal/confirmation.hpp"
 #include "proxy/jobs/switching/journal/finding_types.hpp"
-#include "proxy/jobs/switching/journal/formats.hpp"
 
 namespace proxy::switching {
 namespace {

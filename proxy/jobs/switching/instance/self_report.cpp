@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "proxy/base/recent.hpp"
 #include "proxy/jobs/switching/journal/formats.hpp"
 
 namespace proxy::switching {

@@ -8,11 +8,9 @@
 
 #include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
-#include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
-#include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/jobs/switching/journal/formats.hpp"
 #include "proxy/relay/filters/switch/client_view.hpp"

@@ -1,7 +1,5 @@
 #include "proxy/jobs/switching/preflight/copy_inspection.hpp"
 
-#include <algorithm>
-
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/cutover/claim.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"

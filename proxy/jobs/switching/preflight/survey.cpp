@@ -1,6 +1,3 @@
-#include <algorithm>
-#include <utility>
-
 #include "codec/api_names.hpp"
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
 #include "proxy/jobs/switching/handover/transaction_mover.hpp"
