@@ -1,9 +1,7 @@
 #pragma once
-
 #include <string>
 #include <string_view>
 
-#include "config/config.hpp"
 #include "config/parse.hpp"
 #include "config/reader.hpp"
 

@@ -1,6 +1,4 @@
 #pragma once
-#include <string>
-
 #include "proxy/app/console/commands.hpp"
 #include "proxy/base/result.hpp"
 

@@ -3,7 +3,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "proxy/kafka/identity/rules.hpp"
 #include "proxy/relay/logins/broker_login.hpp"

@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/base/async.hpp"
-#include "proxy/kafka/client/error.hpp"
 #include "proxy/kafka/client/types.hpp"
 
 // All that a replicator sees of Kafka. Each call is one attempt that ends within a timeout, throws kafka::Error if it

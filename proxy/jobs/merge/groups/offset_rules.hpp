@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/jobs/merge/inspect/verify/partition_verdict.hpp"
-#include "proxy/jobs/merge/model/commit.hpp"
 
 // From the sightings of one source partition to a group's offset, without I/O.
 namespace proxy::group_move {

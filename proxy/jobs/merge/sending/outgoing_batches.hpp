@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/jobs/merge/model/context.hpp"
-#include "proxy/jobs/merge/model/labels.hpp"
 #include "proxy/jobs/merge/sending/merge_plan.hpp"
 #include "proxy/jobs/merge/sending/return_filter.hpp"
 

@@ -2,8 +2,6 @@
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/model/item_tasks.hpp"
 #include "proxy/jobs/mirror/cutover/report.hpp"
-#include "proxy/jobs/mirror/lifecycle/clusters.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 // The commands that move applications between a source and its copy. docs/failover.md describes their steps.
 namespace proxy::cutover {

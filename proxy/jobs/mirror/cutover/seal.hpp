@@ -1,5 +1,4 @@
 #pragma once
-#include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/mirror/cutover/run.hpp"
 
 namespace proxy::cutover {

@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/jobs/copy/preflight/checks.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 #include "proxy/jobs/mirror/preflight/estimate.hpp"
 
 // Finds out what would keep a mirror from working, without changing either cluster. A check that fails is

@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/copy/reading/context.hpp"
 #include "proxy/jobs/mirror/model/remedies.hpp"
 
 namespace proxy {

@@ -1,7 +1,6 @@
 #pragma once
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 // The states that a new copy of a compacted topic passes through before `mirroring` or a backfill. Each step follows
 // from the logs alone, so any instance can take it, and again after a crash.

@@ -1,7 +1,5 @@
 #pragma once
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
-#include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 #include "proxy/jobs/mirror/sync/backfill.hpp"
 #include "proxy/jobs/mirror/sync/config_sync.hpp"
 #include "proxy/jobs/mirror/sync/copy_check.hpp"

@@ -1,7 +1,6 @@
 #pragma once
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 // Recognises the topics that a mirror in the other direction has created at the source.
 namespace proxy {

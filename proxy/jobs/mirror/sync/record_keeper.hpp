@@ -1,7 +1,6 @@
 #pragma once
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 

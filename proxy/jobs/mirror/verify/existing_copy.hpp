@@ -1,6 +1,5 @@
 #pragma once
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
-#include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy::verification {
 

@@ -1,7 +1,4 @@
 #pragma once
-#include <set>
-#include <string>
-
 #include "proxy/jobs/switching/journal/presence.hpp"
 
 // The fence at the cluster that the clients have left, which is set once they run again.

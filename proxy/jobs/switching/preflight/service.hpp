@@ -1,8 +1,6 @@
 #pragma once
-#include <map>
 #include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "proxy/jobs/switching/handover/client_watch.hpp"

@@ -2,7 +2,6 @@
 #include <memory>
 
 #include "proxy/kafka/client/broker.hpp"
-#include "proxy/kafka/client/error.hpp"
 #include "proxy/kafka/clusters/broker_connection.hpp"
 #include "proxy/kafka/clusters/cluster_pin.hpp"
 #include "proxy/kafka/net/event_loop.hpp"

@@ -2,7 +2,6 @@
 #include "proxy/checks/finding.hpp"
 #include "proxy/jobs/merge/inspect/verify/id_pairs.hpp"
 #include "proxy/jobs/merge/inspect/verify/tally.hpp"
-#include "proxy/jobs/merge/model/commit.hpp"
 
 namespace proxy::inspect {
 
