@@ -13,11 +13,6 @@ const Leader* find_leader(const Metadata& metadata, const TopicPartition& partit
   return metadata.brokers.contains(leader.node) ? &leader : nullptr;
 }
 
-Code topic_error(const Metadata& metadata, const std::string& name) {
-  const auto topic = metadata.topics.find(name);
-  return topic == metadata.topics.end() ? Code::unknown_topic_or_partition : topic->second.error;
-}
-
 }  // namespace
 
 // An unreachable broker must not keep the partitions of the others from starting.
@@ -102,9 +97,9 @@ Async<> Client::refresh_metadata(const std::set<std::string>& topics) {
 }
 
 Async<TopicMetadata> Client::topic(std::string name, Freshness freshness) {
-  const bool is_stale = freshness == Freshness::refreshed || topic_error(metadata(), name) != Code::none;
+  const bool is_stale = freshness == Freshness::refreshed || metadata().topic(name).error != Code::none;
   if (is_stale) co_await cluster_.refresh(name);
-  if (const auto code = topic_error(metadata(), name); code != Code::none)
+  if (const auto code = metadata().topic(name).error; code != Code::none)
     throw cluster_.explain(broker_error(code), {"Metadata", "Describe", name});
   co_return metadata().topics.at(name);
 }
@@ -117,7 +112,7 @@ Async<Leader> Client::leader(TopicPartition partition, Freshness freshness) {
   const bool is_stale = freshness == Freshness::refreshed || find_leader(metadata(), partition) == nullptr;
   if (is_stale) co_await cluster_.refresh(partition.topic);
   if (const auto* found = find_leader(metadata(), partition)) co_return *found;
-  auto code = topic_error(metadata(), partition.topic);
+  auto code = metadata().topic(partition.topic).error;
   if (code == Code::none) {
     const bool exists = partition.partition < metadata().topics.at(partition.topic).partitions();
     code = exists ? Code::leader_not_available : Code::unknown_topic_or_partition;

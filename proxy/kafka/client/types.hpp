@@ -316,6 +316,12 @@ struct Metadata {
   std::map<std::int32_t, config::HostPort> brokers;
   std::int32_t controller = -1;
   std::map<std::string, TopicMetadata> topics;
+
+  const TopicMetadata& topic(const std::string& name) const {
+    static const TopicMetadata missing{Code::unknown_topic_or_partition};
+    const auto found = topics.find(name);
+    return found == topics.end() ? missing : found->second;
+  }
 };
 
 }  // namespace proxy::kafka

@@ -60,23 +60,18 @@ bool is_ours(const PartitionLog& log) {
   return log.start > 0 || std::ranges::any_of(log.records, &Record::is_registration);
 }
 
-kafka::TopicMetadata topic_in(const kafka::Metadata& metadata, const std::string& name) {
-  const auto found = metadata.topics.find(name);
-  return found == metadata.topics.end() ? kafka::TopicMetadata{kafka::Code::unknown_topic_or_partition} : found->second;
-}
-
 // A replica that is down counts, because it may return without the upgrade.
 std::size_t count_brokers(const kafka::Metadata& metadata) {
   std::set<std::int32_t> nodes;
   for (const auto& broker : metadata.brokers) nodes.insert(broker.first);
-  const auto usual = topic_in(metadata, usual_name);
+  const auto& usual = metadata.topic(usual_name);
   for (const auto& replicas : usual.replicas) nodes.insert(replicas.begin(), replicas.end());
   return nodes.size();
 }
 
 std::size_t count_reserving(const Answers& answers) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      answers, [](const auto& answer) { return topic_in(answer.second, usual_name).is_internal; }));
+  return static_cast<std::size_t>(
+      std::ranges::count_if(answers, [](const auto& answer) { return answer.second.topic(usual_name).is_internal; }));
 }
 
 // Returns at least one answer. A broker that hangs must not delay the start at a cluster that reserves nothing.
@@ -104,9 +99,9 @@ Async<Answers> ask_brokers(kafka::Client& client, std::set<std::string> topics) 
 // Without `is_contested` the name is certain, so the records are not read, and the caller reports missing permissions.
 Async<Condition> condition_of(kafka::Client& client, const Answers& answers, std::string name, bool is_contested) {
   // A broker may not know a new topic yet.
-  const auto best = std::ranges::max_element(
-      answers, {}, [&](const auto& answer) { return topic_in(answer.second, name).partitions(); });
-  const auto topic = topic_in(best->second, name);
+  const auto best =
+      std::ranges::max_element(answers, {}, [&](const auto& answer) { return answer.second.topic(name).partitions(); });
+  const auto& topic = best->second.topic(name);
   if (topic.error == kafka::Code::topic_authorization_failed) co_return Condition::hidden;
   if (topic.partitions() == 0) co_return Condition::missing;
   try {
@@ -137,7 +132,7 @@ Async<Location> locate(kafka::Client& client, std::string configured) {
   // Brokers log a denied request for a named topic, so the fallback is named only where it can matter.
   co_await client.refresh_metadata();
   const auto brokers = count_brokers(client.metadata());
-  const bool has_fallback = topic_in(client.metadata(), fallback_name).partitions() > 0;
+  const bool has_fallback = client.metadata().topic(fallback_name).partitions() > 0;
   std::set<std::string> names;
   names.insert(configured);
   auto answers = co_await ask_brokers(client, names);

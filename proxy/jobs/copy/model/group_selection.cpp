@@ -23,10 +23,9 @@ std::vector<kafka::Group> select_groups(const std::string& pattern, const std::v
 void require_complete(const kafka::GroupListing& listing, const kafka::Metadata& source) {
   if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
   // No broker lists the groups of an offline partition of the offsets topic.
-  if (const auto offsets = source.topics.find("__consumer_offsets"); offsets != source.topics.end())
-    for (const auto& leader : offsets->second.leaders)
-      if (!source.brokers.contains(leader.node))
-        throw kafka::Error(kafka::Code::leader_not_available, "a group coordinator of the source is offline");
+  for (const auto& leader : source.topic("__consumer_offsets").leaders)
+    if (!source.brokers.contains(leader.node))
+      throw kafka::Error(kafka::Code::leader_not_available, "a group coordinator of the source is offline");
 }
 
 }  // namespace proxy

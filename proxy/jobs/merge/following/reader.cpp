@@ -58,12 +58,6 @@ std::vector<std::string> topics_of(const kafka::GroupOffsets& commits) {
   return topics;
 }
 
-const kafka::TopicMetadata& cached_topic(const kafka::Client& cluster, const std::string& name) {
-  static const kafka::TopicMetadata missing{kafka::Code::unknown_topic_or_partition};
-  const auto found = cluster.metadata().topics.find(name);
-  return found == cluster.metadata().topics.end() ? missing : found->second;
-}
-
 class Round {
  public:
   Round(MergeClusters& clusters, const std::set<std::string>& topics) : clusters_(clusters) {
@@ -83,7 +77,7 @@ class Round {
     co_await read_offsets();
     co_await refresh_topics();
     for (const auto& entry : topics_)
-      if (cached_topic(clusters_.source, entry.first).error != kafka::Code::unknown_topic_or_partition)
+      if (clusters_.source.metadata().topic(entry.first).error != kafka::Code::unknown_topic_or_partition)
         reading.topics[entry.first] = topic_facts(entry.first, entry.second, *positions);
     for (const auto& entry : groups_)
       if (auto facts = group_facts(entry.second, reading); !facts.topics.empty() || !facts.error.empty())
@@ -102,8 +96,8 @@ class Round {
   };
 
   mapping::TopicId pair_of(const std::string& topic) const {
-    return topic_pair_id(cached_topic(clusters_.source, topic).id,
-                         cached_topic(clusters_.destination, clusters_.destination_of(topic)).id);
+    return topic_pair_id(clusters_.source.metadata().topic(topic).id,
+                         clusters_.destination.metadata().topic(clusters_.destination_of(topic)).id);
   }
 
   Async<> read_commits(kafka::Client& cluster, const char* role, Response<Commits> Group::* side) {
@@ -122,7 +116,7 @@ class Round {
 
   static void request_offsets(Step& step, kafka::Client& cluster, const char* role, const std::string& topic,
                               OffsetSpec spec, std::vector<Response<std::int64_t>>& responses) {
-    responses.resize(cached_topic(cluster, topic).leaders.size());
+    responses.resize(cluster.metadata().topic(topic).leaders.size());
     for (TopicPartition partition{topic}; auto& response : responses) {
       step.add(role, cluster.offset(partition, spec), response);
       ++partition.partition;
@@ -162,7 +156,7 @@ class Round {
     for (const auto& end : topic.ends) facts.ends.push_back(value_of(end));
     for (const auto& log_start : topic.log_starts) facts.partitions.push_back({value_of(log_start)});
     // A topic that may not be described has no partitions, and must hold the groups back too.
-    const auto count = std::max<std::size_t>(cached_topic(clusters_.source, name).leaders.size(), 1);
+    const auto count = std::max<std::size_t>(clusters_.source.metadata().topic(name).leaders.size(), 1);
     if (facts.pair != topic.first_pair || count != facts.ends.size()) {
       facts.error = "the topic has just changed, or may not be described";
       facts.ends.assign(count, unknown_end);

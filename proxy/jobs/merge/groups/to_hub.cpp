@@ -132,10 +132,7 @@ void plan_hub_offsets(MoveSearch& search, const CopiesByPartition& copies, const
 // Some clients commit nothing for such a topic, and it has no earlier records to skip.
 Async<bool> was_never_written(kafka::Client& source, std::string topic) {
   const auto metadata = co_await source.topic(topic, kafka::Freshness::refreshed);
-  std::vector<Async<std::int64_t>> pending;
-  for (TopicPartition one{topic}; one.partition < metadata.partitions(); ++one.partition)
-    pending.push_back(source.offset(one, kafka::OffsetSpec::high_watermark));
-  const auto ends = co_await gather(std::move(pending));
+  const auto ends = co_await source.offsets(topic, metadata.partitions(), kafka::OffsetSpec::high_watermark);
   co_return std::ranges::count(ends, 0) == std::ssize(ends);
 }
 

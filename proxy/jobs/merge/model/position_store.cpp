@@ -187,15 +187,15 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
   return positions;
 }
 
-std::vector<std::string> PositionStore::source_ids(const std::string& destination) const {
-  std::vector<std::string> ids;
-  const auto prefix = destination + ":";
+std::vector<std::string> PositionStore::names_below(const std::string& parent) const {
+  std::vector<std::string> names;
+  const auto prefix = parent + ":";
   for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
-    const auto source_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
-    ids.push_back(source_prefix.substr(prefix.size()));
-    at = table_->first_from(source_prefix + ";", prefix);  // the character after the colon skips this source's keys
+    const auto child = at->first.substr(0, at->first.find(':', prefix.size()));
+    names.push_back(child.substr(prefix.size()));
+    at = table_->first_from(child + ";", prefix);  // the character after the colon skips this child's keys
   }
-  return ids;
+  return names;
 }
 
 PositionStore::Positions PositionStore::of_partition(const std::string& destination, const TopicPartition& source,
@@ -225,12 +225,7 @@ std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id) 
 
 std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id, const std::string& destination) const {
   std::vector<PositionKey> topics;
-  const auto prefix = fmt::format("{}:{}:", destination, source_id);
-  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
-    const auto topic_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
-    topics.push_back({destination, source_id, {topic_prefix.substr(prefix.size()), 0}});
-    at = table_->first_from(topic_prefix + ";", prefix);
-  }
+  for (auto& name : names_below(destination + ":" + source_id)) topics.push_back({destination, source_id, {name, 0}});
   return topics;
 }
 

@@ -93,7 +93,7 @@ class PositionStore {
   std::optional<StoredPosition> find(const PositionKey& key) const;
   std::optional<Departure> departure(const PositionKey& key) const;
   // Those with a position or a departure under this topic's name.
-  std::vector<std::string> source_ids(const std::string& destination) const;
+  std::vector<std::string> source_ids(const std::string& destination) const { return names_below(destination); }
   using Positions = std::map<PositionKey, StoredPosition>;
   enum class Detail { partitions, topics };  // the latter: one partition stands for each source topic
   // The positions in this topic. This and the next one leave out what a newer release has stored.
@@ -129,6 +129,7 @@ class PositionStore {
 
  private:
   Async<bool> write(std::string key, std::string value);
+  std::vector<std::string> names_below(const std::string& parent) const;  // the next part of the keys
   std::vector<std::string> claim_keys(const std::string& source_id) const;
   template <typename Predicate>
   bool any_position(const std::string& prefix, const Predicate& predicate) const;

@@ -8,8 +8,7 @@ namespace {
 
 // The cache also has the missing topics that were requested by name.
 bool is_listed(const kafka::Metadata& cluster, const std::string& topic) {
-  const auto found = cluster.topics.find(topic);
-  return found != cluster.topics.end() && found->second.partitions() > 0;
+  return cluster.topic(topic).partitions() > 0;
 }
 
 enum class Presence { listed, deleted, hidden };

@@ -43,8 +43,7 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
 }
 
 bool is_unknown_topic(const kafka::Metadata& cluster, const std::string& topic) {
-  const auto found = cluster.topics.find(topic);
-  return found == cluster.topics.end() || found->second.error == kafka::Code::unknown_topic_or_partition;
+  return cluster.topic(topic).error == kafka::Code::unknown_topic_or_partition;
 }
 
 // The default bound keeps a service's offsets fresh. A run that ends by itself syncs them when it is done.

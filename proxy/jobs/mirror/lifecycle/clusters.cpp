@@ -127,9 +127,7 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;
   }
-  const auto& topics = source.metadata().topics;
-  if (const auto listed = topics.find(records_topic_name); listed != topics.end() && listed->second.partitions() > 0)
-    co_await source_records_.refresh();
+  if (source.metadata().topic(records_topic_name).partitions() > 0) co_await source_records_.refresh();
   if (source.metadata().topics.contains(positions_topic_name)) co_await refresh_source_merges_();
   co_return record_about(source_records_.all(), topic.name, topic.id);
 }

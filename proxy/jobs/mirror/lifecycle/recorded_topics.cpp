@@ -19,10 +19,8 @@ std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const S
     if (record && record->source_topic != name) continue;  // of a mirror with another prefix
     if (!matches(config.topics, name) || matches(config.exclude, name, true)) continue;
     auto& topic = selected.emplace_back(SelectedTopic{name, destination_name});
-    if (const auto copy = destination.topics.find(destination_name); copy != destination.topics.end()) {
-      topic.destination_partitions = copy->second.partitions();
-      topic.destination_id = copy->second.id;
-    }
+    topic.destination_partitions = destination.topic(destination_name).partitions();
+    topic.destination_id = destination.topic(destination_name).id;
   }
   return selected;
 }

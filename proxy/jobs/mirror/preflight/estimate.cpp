@@ -78,9 +78,8 @@ struct Planner {
 
   std::int64_t replicas_of(const SelectedTopic& topic) const {
     const auto& destination = clusters.destination.metadata();
-    if (const auto copy = destination.topics.find(topic.destination_name);
-        copy != destination.topics.end() && copy->second.partitions() > 0)
-      return replication_factor_of(copy->second);
+    if (const auto& copy = destination.topic(topic.destination_name); copy.partitions() > 0)
+      return replication_factor_of(copy);
     return std::min<std::int64_t>(clusters.config.replication_factor.value_or(INT16_MAX),
                                   std::ssize(destination.brokers));
   }

@@ -102,9 +102,7 @@ Async<double> measure_round_trip(kafka::Client& client, std::string topic) {
   const TopicPartition partition{topic, 0};
   kafka::Leader broker;
   broker.node = client.metadata().controller;
-  const auto& topics = client.metadata().topics;
-  if (const auto found = topics.find(topic); found != topics.end() && found->second.partitions() > 0)
-    broker = found->second.leaders.front();
+  if (const auto& leaders = client.metadata().topic(topic).leaders; !leaders.empty()) broker = leaders.front();
   double fastest = 0;
   for (int attempt = 0; attempt < 5; ++attempt) {
     const auto begin = client.scheduler().now();

@@ -47,9 +47,7 @@ Async<bool> LoopCheck::is_empty() {
 Async<bool> LoopCheck::has_opposite_group() {
   std::set<std::string> groups;
   for (std::size_t size = 1; size < topic_.name.size(); ++size) {
-    const auto& topics = clusters_.destination.metadata().topics;
-    if (const auto found = topics.find(topic_.name.substr(size));
-        found != topics.end() && found->second.partitions() > 0)
+    if (clusters_.destination.metadata().topic(topic_.name.substr(size)).partitions() > 0)
       groups.insert(fmt::format("{}{}-{}", mirror_group_prefix, clusters_.source.metadata().cluster_id,
                                 topic_.name.substr(0, size)));
   }

@@ -257,13 +257,9 @@ Async<> RecordKeeper::note_retention(const kafka::TopicConfig& destination) {
   auto noted = *record_;
   if (has_retention(destination) == !noted.retained_from) co_return;
   noted.retained_from.reset();
-  if (!has_retention(destination)) {
-    std::vector<Async<std::int64_t>> starts;
-    for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.destination_partitions;
-         ++copy.partition)
-      starts.push_back(clusters_.destination.offset(copy, OffsetSpec::log_start));
-    noted.retained_from = co_await gather(std::move(starts));
-  }
+  if (!has_retention(destination))
+    noted.retained_from = co_await clusters_.destination.offsets(topic_.destination_name, topic_.destination_partitions,
+                                                                 OffsetSpec::log_start);
   co_await store(noted);
   settled_record_ = record_ = noted;
 }

@@ -134,8 +134,7 @@ Async<> Conclusion::lift_fence(State state) {
   if (const auto& fenced = state.attempt.fenced_topics; !fenced.empty())
     std::erase_if(*targets, [&](const cutover::Fence::Target& target) { return !fenced.contains(target.name); });
   for (auto& target : *targets) {
-    const auto listed = source.metadata().topics.find(target.name);
-    target.partitions = listed == source.metadata().topics.end() ? 0 : listed->second.partitions();
+    target.partitions = source.metadata().topic(target.name).partitions();
   }
   co_await lift_fences(source, *targets, presence_.guard(state));
 }

@@ -29,9 +29,7 @@ Async<> add_abandoned(Journal& active, Journal& standby, ObsoleteCopies& obsolet
   auto &source = active.site().client, &destination = standby.site().client;
   auto topics = select_topics(active.site().mirror, destination.metadata(), {}).topics;
   std::erase_if(topics, [&](const SelectedTopic& topic) {
-    const auto listed = source.metadata().topics.find(topic.name);
-    return obsolete.contains(topic.name) ||
-           (listed != source.metadata().topics.end() && listed->second.partitions() > 0);
+    return obsolete.contains(topic.name) || source.metadata().topic(topic.name).partitions() > 0;
   });
   if (topics.empty()) co_return;
   const auto promotions = co_await load_records(source, active.site().mirror.name);

@@ -103,8 +103,7 @@ void judge_listing(const SwitchSurvey& survey, const ClientFacts& clients, cutov
   const auto is_transactional = [](const auto& entry) {
     return entry.first.first >= codec::api("AddPartitionsToTxn") && entry.first.first <= codec::api("EndTxn");
   };
-  const auto log = survey.source.metadata.topics.find("__transaction_state");
-  const bool has_log = log != survey.source.metadata.topics.end() && log->second.partitions() > 0;
+  const bool has_log = survey.source.metadata.topic("__transaction_state").partitions() > 0;
   const std::string risk =
       "the source cannot list its transactional ids, so their producers would hang after the switch";
   if (has_log || std::ranges::any_of(clients.seen.versions, is_transactional))
