@@ -5,9 +5,17 @@ option(OPTIMISE_FULLY "Compile the program and librdkafka at -O2, not only the c
 # NO_CACHE: a build folder must keep working after ccache has been removed.
 find_program(ccache_program ccache NO_CACHE)
 if(ccache_program AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # ccache skips files with precompiled headers without this sloppiness. Depend mode saves preprocessing on a miss.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ccache_program})
-  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # With relative paths, the packages' build and other clones reuse what one folder has compiled.
+    set(ccache_mode CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+    add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -fno-working-directory)
+  else()
+    # clang's precompiled headers work only in the folder that has built them. Depend mode saves preprocessing.
+    set(ccache_mode CCACHE_DEPEND=1)
+    add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+  endif()
+  # ccache skips files with precompiled headers without this sloppiness.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${ccache_mode} ${ccache_program})
 endif()
 
 # g++ spends a tenth of its time collecting garbage, unless it may use 1 GB first. scripts/jobs.sh allows for that.
