@@ -8,6 +8,8 @@
 #                      both, and what takes longer, or only the named parts. tests/README.md describes them.
 #                      FIRST_SEED (by default from the time) and SIMULATION_SECONDS (1200) steer each simulation, and
 #                      FUZZ_SECONDS (120) each fuzz target
+#   ./test.sh --module FILE...
+#                      the long form of these modules of tests/end_to_end
 # Each step's output is in build/test-logs/PART/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
@@ -33,6 +35,14 @@ case $#,${1:-} in
     for part in "${@:2}"; do
       [[ $part != *" "* && " ${all_parts[*]} " == *" $part "* ]] || usage "there is no part '$part'"
       [[ " ${parts[*]} " == *" $part "* ]] || parts+=("$part")
+    done
+    ;;
+  *,--module)
+    parts=(module) modules=("${@:2}")
+    [ $# -gt 1 ] || usage "--module needs a file, such as tests/end_to_end/test_jobs.py"
+    for module in "${modules[@]}"; do
+      [[ $module == tests/end_to_end/*test_*.py && -f $module ]] ||
+        usage "'$module' is no module of tests/end_to_end. Give its path from the top of the repository"
     done
     ;;
   1,-h | 1,--help) usage ;;
@@ -114,13 +124,13 @@ first_scripts=(tests/scripts/test_{documents,findings,folders,hardening,journeys
 interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
-long_modules=(tests/end_to_end/test_{examples,walkthrough}.py
+long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*/test_*_upgrade.py
   tests/end_to_end/merge/test_merge_{earlier_copies,first_day,groups,guide,healthy,import_config,mirror_maker,oldest,schemas}.py
-  tests/end_to_end/merge/test_merge_{following,operation,takeover,upgrade}.py
+  tests/end_to_end/merge/test_merge_{following,operation,takeover}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/mirror/test_{mirror_healthy,topic_list}.py
-  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,positions,streams,upgrade}.py)
+  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,positions,streams}.py)
 
 # The tests of the other folders run simulations, which take too long with sanitizers. The part `sanitizers` has them.
 sanitized_in_ci=(codec mapping config corpus base kafka checks state relay steps jobs app)
@@ -230,13 +240,18 @@ kafka_part_of() {
   esac
 }
 
+long_tests() {  # MODULE...
+  build build-release release mirrorpid kafka_client librdkafka_job contract_tests
+  [[ $* != *_upgrade.py* ]] || step build-earlier-releases build 21600 python3 -m tests.end_to_end.released
+  MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md" python_tests "$part" 10800 $program 3 "$@"
+}
+
 part_on_kafka() {
   local module modules=()
   while read -r module; do
     [ "kafka-$(kafka_part_of "$module")" != "$part" ] || modules+=("$module")
   done < <(find tests/end_to_end -name 'test*.py' ! -path $jobs_module | sort)
-  build build-release release mirrorpid kafka_client librdkafka_job contract_tests
-  MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md" python_tests "$part" 10800 $program 3 "${modules[@]}"
+  long_tests "${modules[@]}"
 }
 
 part_installation() {
@@ -276,8 +291,8 @@ part_fuzz() {
 
 # For all parts at once and not as a step, because sudo may ask for a password on the terminal.
 packages=(build test lint)
-[[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|installation|compilers) ]] && packages+=(ci)
-[[ " ${parts[*]}" =~ \ (kafka-|installation|compilers) ]] && packages+=(package all)
+[[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|module|installation|compilers) ]] && packages+=(ci)
+[[ " ${parts[*]}" =~ \ (kafka-|module|installation|compilers) ]] && packages+=(package all)
 [[ " ${parts[*]}" =~ \ deployment ]] && packages+=(package deployment)
 printf '[%4d s] packages\n' $SECONDS
 if ! scripts/install.sh "${packages[@]}"; then
@@ -298,6 +313,7 @@ for part in "${parts[@]}"; do
     sanitizers) part_sanitizers ;;
     threads) part_threads ;;
     kafka-*) part_on_kafka ;;
+    module) long_tests "${modules[@]}" ;;
     installation) part_installation ;;
     deployment) part_deployment ;;
     compilers) part_compilers ;;

@@ -1,11 +1,13 @@
-"""Earlier programs, for upgrade tests: the file that an environment variable names, or a build from the git history
-that is kept in the cache directory."""
+"""Earlier programs, for the modules named *_upgrade.py: the file that an environment variable names, or a build from
+the git history in the cache directory. No test builds one. This builds those that are missing:
+
+    python3 -m tests.end_to_end.released
+"""
 
 import os
 import pathlib
 import shutil
 import subprocess
-import tempfile
 import typing
 import unittest
 
@@ -27,42 +29,55 @@ V0_5 = Release("783954aeea4a11d6d6283d4e0fa5f7995d071728", "MIRRORPID_RELEASED_0
 V0_6 = Release("152a72f8e22704dc953fb9b534a3bda07fe82597", "MIRRORPID_RELEASED_0_6")
 V0_7 = Release("d9f03efe1a48893a714103d50f27c3de0847bcb8", "MIRRORPID_RELEASED_0_7")
 V0_8 = Release("ccf4a0fb2a88a35ba3e2b6ae80e07b6109ee1968", "MIRRORPID_RELEASED_0_8")
-_BUILD_TIMEOUT = 3600  # seconds
+RELEASES = (V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8)
 
 
 def program(release=V0_1):
     """The path of the program; SkipTest where the history does not have its commit."""
     if given := os.environ.get(release.variable):
         return pathlib.Path(given)
-    directory = debian.cache() / "released" / release.commit
-    directory.mkdir(parents=True, exist_ok=True)
-    cached = directory / "mirrorpid"
-    with kafka_jars.lock(directory / "lock"):
-        if not cached.exists():
-            _build(release, cached)
-    return cached
+    if _cached(release).exists():
+        return _cached(release)
+    if not _has_commit(release):
+        raise unittest.SkipTest(f"no git history with commit {release.commit[:7]}: fetch it, or set {release.variable}")
+    raise FileNotFoundError(f"{release.commit[:7]} is not built: run `python3 -m tests.end_to_end.released`")
 
 
-def _has_commit(commit):
-    command = ["git", "-C", REPOSITORY, "cat-file", "-e", commit]
+def _cached(release):
+    return debian.cache() / "released" / release.commit / "mirrorpid"
+
+
+def _has_commit(release):
+    command = ["git", "-C", REPOSITORY, "cat-file", "-e", release.commit]
     return shutil.which("git") and subprocess.run(command, capture_output=True, check=False).returncode == 0
 
 
-def _build(release, target):
-    if not _has_commit(release.commit):
-        raise unittest.SkipTest(f"no git history with commit {release.commit[:7]}: fetch it, or set {release.variable}")
-    with tempfile.TemporaryDirectory(dir=target.parent) as tree:
-        _run(REPOSITORY, "git", "archive", "--output", f"{tree}/source.tar", release.commit)
-        _run(tree, "tar", "-xf", "source.tar")
+def _build(release):
+    tree = _cached(release).with_name("tree")
+    shutil.rmtree(tree, ignore_errors=True)  # of a build that was killed
+    tree.mkdir()
+    try:
+        subprocess.check_call(["git", "archive", "--output", tree / "source.tar", release.commit], cwd=REPOSITORY)
+        subprocess.check_call(["tar", "-xf", "source.tar"], cwd=tree)
         # Newer compilers may warn about code that can no longer be changed.
-        _run(tree, "cmake", "--preset", "demo", "-DWARNINGS_ARE_ERRORS=OFF")
-        jobs = _run(tree, "scripts/jobs.sh").strip()
-        _run(tree, "cmake", "--build", "--preset", "demo", "--parallel", jobs)
-        pathlib.Path(tree, "build", "release", "mirrorpid").replace(target)
+        subprocess.check_call(["cmake", "--preset", "demo", "-DWARNINGS_ARE_ERRORS=OFF"], cwd=tree)
+        jobs = subprocess.check_output(["scripts/jobs.sh"], cwd=tree, text=True).strip()
+        subprocess.check_call(["cmake", "--build", "--preset", "demo", "--parallel", jobs], cwd=tree)
+        (tree / "build/release/mirrorpid").replace(_cached(release))
+    finally:
+        shutil.rmtree(tree, ignore_errors=True)
 
 
-def _run(directory, *command):
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=_BUILD_TIMEOUT, check=False)
-    if done.returncode != 0:
-        raise RuntimeError(f"{command}: exit code {done.returncode}\n{(done.stdout + done.stderr)[-4000:]}")
-    return done.stdout
+def build_missing():
+    for release in RELEASES:
+        if os.environ.get(release.variable) or not _has_commit(release):
+            continue
+        _cached(release).parent.mkdir(parents=True, exist_ok=True)
+        with kafka_jars.lock(_cached(release).with_name("lock")):
+            if not _cached(release).exists():
+                print(f"=== building {release.commit[:7]}", flush=True)
+                _build(release)
+
+
+if __name__ == "__main__":
+    build_missing()

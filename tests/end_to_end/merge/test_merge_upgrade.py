@@ -14,7 +14,6 @@ from tests.end_to_end.merge.commands import Merge
 from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, raw_values, values, write
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.merge.mock_registry import MockRegistry, framed
-from tests.end_to_end.versions import long_only
 from tests.support import mirrorpid
 from tests.support.process import temporary_directory, wait_until
 
@@ -22,7 +21,6 @@ SHARES = "two nodes"
 PARTITIONS = 4
 
 
-@long_only
 class Upgrade(merge_case.MergeCase):
     @classmethod
     def setUpClass(cls):
@@ -153,7 +151,6 @@ class Upgrade(merge_case.MergeCase):
         self.assert_bit_62_is_mapped("old-proxy-bit-62")
 
 
-@long_only
 class ImportedPosition(merge_case.MergeCase):
     def test_an_instance_of_0_7_continues_at_an_imported_position(self):
         """The second import raises a position that 0.7 has stored, as after a return to MirrorMaker 2."""
@@ -217,7 +214,6 @@ class ImportedPosition(merge_case.MergeCase):
         wait_until(lambda: admin.committed(DESTINATION, group, topic) == {0: 14}, merging.TIMEOUT, "the group")
 
 
-@long_only
 class Translation(merge_case.MergeCase):
     topic, plain = "translated-0-6", "ignored-0-6"
 

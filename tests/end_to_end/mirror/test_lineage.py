@@ -4,12 +4,8 @@ import json
 import time
 import unittest
 
-from tests.end_to_end import admin, copying, kafka, released, source_topics
-from tests.end_to_end.mirror import compacted_topics
+from tests.end_to_end import admin, copying, kafka, source_topics
 from tests.end_to_end.versions import long_only
-from tests.support.process import Process, temporary_directory
-
-TIMEOUT = 180
 
 
 def write(cluster, topic, count):
@@ -68,7 +64,7 @@ class Lineage(unittest.TestCase):
         self.assertEqual(self.c.start_offset("late", 0), 0)
         self.assertGreaterEqual(self.c.end_offset("late", 0), 150)
 
-    def test_a_released_copy_leaves_its_source_alone_also_with_release_0_4(self):
+    def test_a_released_copy_leaves_its_source_alone(self):
         self.create("staged")
         settings = admin.configs(self.a, "staged")
         self.expect(0, "mirror", self.a, self.c, "staged", "--once")
@@ -78,14 +74,6 @@ class Lineage(unittest.TestCase):
         write(self.c, "staged", 5)
         write(self.a, "staged", 10)
         self.assertIn("it was released", self.expect(3, "reverse", self.c, self.a, "staged", "--recopy", "--yes"))
-
-        record = compacted_topics.topic_record(self.c, "staged")
-        for command in (("mirror", self.a, self.c, "--once"), ("reverse", self.c, self.a, "--recopy", "--yes")):
-            arguments = copying.command(*command, "staged")[1:]
-            old = Process([released.program(released.V0_4), *arguments], temporary_directory("mirror-") / "log")
-            self.addCleanup(old.kill)
-            self.assertNotEqual(old.wait(TIMEOUT), 0, old.log())
-        self.assertEqual(compacted_topics.topic_record(self.c, "staged"), record)
         self.assertEqual((admin.configs(self.a, "staged"), self.a.end_offset("staged", 0)), (settings, 110))
 
         self.c.delete_topic("staged")

@@ -1,4 +1,4 @@
-"""A copy that the released mirror has begun continues after an upgrade. Runs with MIRRORPID_LONG=1."""
+"""A copy that the released mirror has begun continues after an upgrade."""
 
 import contextlib
 import re
@@ -7,12 +7,10 @@ import unittest
 from tests.end_to_end import admin, copying, kafka, released, source_topics, topic_reader
 from tests.end_to_end.mirror_runs import MirrorRunTest
 from tests.end_to_end.source_topics import produce, produce_transaction, records
-from tests.end_to_end.versions import IS_LONG
 
 LOG_START = 1000
 
 
-@unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
 class Upgrade(MirrorRunTest):
     @classmethod
     def setUpClass(cls):

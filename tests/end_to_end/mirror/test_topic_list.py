@@ -1,93 +1,19 @@
 """The verdicts that come from the standby's topic list, with their remedies followed word for word."""
 
 import datetime
-import json
 import re
 import signal
 import time
 import unittest
 
-from tests.end_to_end import admin, kafka, pages, released, source_topics
-from tests.end_to_end.merge.merge_service import entry
-from tests.end_to_end.mirror.mirror_service import MirrorService
+from tests.end_to_end import admin, source_topics
+from tests.end_to_end.mirror.topic_list_case import TIMEOUT, TopicListCase, write
 from tests.end_to_end.mirror_runs import end_offsets
-from tests.support import mirrorpid, ports
-from tests.support.process import Process, temporary_directory, wait_until
-
-TIMEOUT = 120
+from tests.support import mirrorpid
+from tests.support.process import wait_until
 
 
-def write(cluster, topic, count, **options):
-    source_topics.produce(cluster, topic, source_topics.records(count), timestamp=int(time.time() * 1000), **options)
-
-
-class TopicList(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.a, cls.b = kafka.Cluster("3.9.2"), kafka.Cluster("4.4.0")
-        kafka.start_all([cls.a, cls.b])
-        for cluster in (cls.a, cls.b):
-            cls.addClassCleanup(cluster.close)
-        cls.shell = pages.Shell(temporary_directory("shell-"))
-        cls.addClassCleanup(cls.shell.close)
-        cls.forth = f"--from {cls.a.bootstrap[0]} --to {cls.b.bootstrap[0]}"
-        cls.back = f"--from {cls.b.bootstrap[0]} --to {cls.a.bootstrap[0]}"
-        cls.lost = f"--from 127.0.0.1:{ports.free_ports()} --to {cls.b.bootstrap[0]}"
-
-    def call(self, exit_code, words):
-        """Returns the findings."""
-        code, output, errors = self.shell.run(f"mirrorpid {words} --format json")
-        self.assertEqual(code, exit_code, f"{words}\n{output}{errors}")
-        report = json.loads(output)
-        return [one for key in ("reasons", "notes", "findings") for one in report.get(key, [])]
-
-    def status(self, exit_code):
-        return self.call(exit_code, f"status --config {self.mirror.file}")
-
-    def find(self, findings, code, subject):
-        found = [one for one in findings if one["code"] == code and subject in one["subjects"]]
-        self.assertEqual(len(found), 1, findings)
-        return found[0]
-
-    def follow(self, finding):
-        (command,) = re.findall(r"`([^`]*kafka-[\w-]+\.sh[^`]*)`", finding["remedy"])
-        self.assertNotIn("Error", self.shell.expect(command))  # kafka-consumer-groups.sh exits with 0 then too
-
-    def create(self, topic):
-        self.a.create_topic(topic)
-        write(self.a, topic, 100)
-
-    def start_mirror(self, name, *topics, **keys):
-        mirror = entry(name, self.a, *topics, groups=[name], group=f"mirrorpid-{name}", **keys)
-        self.mirror = self.enterContext(MirrorService(self.b, mirror))
-
-    def run_mirror(self, program, *words):
-        process = Process([program, "mirror", *self.forth.split(), *words], temporary_directory("mirror-") / "log")
-        self.addCleanup(process.kill)
-        return process
-
-    def start_pipeline(self, name, *suffixes, by_name=False):
-        """The group `name` reads NAME-in."""
-        topics = [f"{name}-{suffix}" for suffix in ("in", *suffixes)]
-        for topic in topics:
-            self.create(topic)
-        self.start_mirror(name, *(topics if by_name else [f"{name}-.*"]))
-        self.commit_and_await(name, 10)
-        self.await_metric(1)
-
-    def commit_and_await(self, name, offset):
-        admin.commit(self.a, name, f"{name}-in", {0: offset})
-        self.mirror.wait_for(lambda: self.synced(name) == offset, f"the offset {offset}")
-
-    def synced(self, name):
-        return admin.committed(self.b, name, f"{name}-in").get(0)
-
-    def metric(self):
-        return self.mirror.metrics()["mirrorpid_mirror_failover_ready"]
-
-    def await_metric(self, value):
-        self.mirror.wait_for(lambda: self.metric() == value, f"failover_ready to be {value}")
-
+class TopicList(TopicListCase):
     def forget_a_failover_test(self, name):
         self.start_pipeline(name, "out")
         self.call(0, f"failover {self.forth} {name}-out --yes")
@@ -201,42 +127,6 @@ class TopicList(unittest.TestCase):
             self.assertEqual(self.synced("young"), 100)
             self.find(self.status(0), "open_transaction", "young-out-0")
             self.await_metric(1)
-
-    def test_a_list_of_0_7_continues_beside_a_new_instance(self):
-        self.share_a_list_and_rewind("mixed", released.program(released.V0_7))
-        # 0.7 stores no offsets if the mirror of an earlier test has left an overtaken topic.
-        self.assertIn(self.synced("mixed"), (0, 10))
-
-    def test_a_list_of_0_8_continues_beside_a_new_instance(self):
-        self.share_a_list_and_rewind("shared", released.program(released.V0_8))
-        self.assertEqual(self.synced("shared"), 10)
-
-    def share_a_list_and_rewind(self, name, old):
-        options = ["--group", f"mirrorpid-{name}", "--groups", name]
-        for topic in (f"{name}-in", f"{name}-out", f"{name}-spare"):
-            self.create(topic)
-
-        def commit(offset):
-            admin.commit(self.a, name, f"{name}-in", {0: offset})
-            wait_until(lambda: self.synced(name) == offset, TIMEOUT, f"the offset {offset}")
-
-        instances = [self.run_mirror(old, f"{name}-.*", *options)]
-        commit(10)
-        self.a.delete_topic(f"{name}-out")
-        self.create(f"{name}-out")
-        commit(50)
-        instances.pop().terminate()
-        for program in (mirrorpid.program(), old):
-            instances.append(self.run_mirror(program, f"{name}-.*", "--exclude", f"{name}-spare", *options))
-            plan = f"failover {self.lost} {name}-spare --dry-run"
-            wait_until(lambda plan=plan: "deselected" in str(self.call(0, plan)), TIMEOUT, "the list")
-        commit(100)
-        for instance in instances:
-            instance.kill()
-
-        code, output, errors = self.shell.run(f"{old} failover {self.lost} {name}-out {name}-spare --yes")
-        self.assertEqual(code, 1, output + errors)
-        self.follow(self.find(self.call(1, f"failover {self.lost} {name}-in --yes"), "rewind", name))
 
     def test_a_hold_behind_a_transaction_of_a_minute_is_a_note(self):
         self.start_pipeline("sink", "out")

@@ -7,13 +7,11 @@ from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.switch.deployment import Deployment
-from tests.end_to_end.versions import long_only
 from tests.support import mirrorpid
 
 ROLES = ("idempotent", "transactional", "classic", "transform")
 
 
-@long_only
 class Upgrade(SwitchCase):
     def assert_refuses(self, deployment, program, cluster):
         """Returns the refusal as text."""

@@ -3,7 +3,7 @@
 import copy
 import signal
 
-from tests.end_to_end import admin, released
+from tests.end_to_end import admin
 from tests.end_to_end.mirror.cutover.site import ACCEPTED
 from tests.end_to_end.mirror.cutover.suite import scenario
 from tests.end_to_end.mirror.replication_cases import logs
@@ -91,21 +91,6 @@ def promote_refuses_while_an_older_instance_is_a_member(drill):
     admin.subscribe(older, drill.mirror_group, drill.topic, [0, 1])
     with drill.unchanged():
         drill.assertIn("older release", drill.call("promote", exit_code=3).text())
-
-
-@scenario(long=True)
-def failover_refuses_after_a_mirror_has_reported_an_older_instance(drill):
-    drill.mirrored()
-    older = drill.spawn(released.program(), *drill.words("mirror")[1:])
-    mirror = drill.start("mirror")
-    drill.wait(lambda: drill.finish(drill.start("failover", "--dry-run"), 0, 3).exit_code, "the report", older)
-    drill.assertIn("older release", drill.call("promote", exit_code=3).text())
-    mirror.kill()
-    older.kill()
-    with drill.unchanged():
-        drill.assertIn("older release", drill.call("failover", exit_code=3).text())
-    drill.call("failover", "--force")
-    drill.assert_failed_over()
 
 
 @scenario(long=True)

@@ -1,4 +1,4 @@
-"""The program of a1d5cd7 begins something, and the present one continues it."""
+"""An earlier release begins something, and the present one continues it or refuses to."""
 
 import re
 import signal
@@ -189,3 +189,18 @@ def an_old_and_a_new_instance_share_a_group_led_by_the(drill, leader):
     drill.call("promote")
     drill.assert_promoted()
     assert_settings_restored(drill)
+
+
+@scenario()
+def failover_refuses_after_a_mirror_has_reported_an_older_instance(drill):
+    drill.mirrored()
+    older = drill.spawn(released.program(), *drill.words("mirror")[1:])
+    mirror = drill.start("mirror")
+    drill.wait(lambda: drill.finish(drill.start("failover", "--dry-run"), 0, 3).exit_code, "the report", older)
+    drill.assertIn("older release", drill.call("promote", exit_code=3).text())
+    mirror.kill()
+    older.kill()
+    with drill.unchanged():
+        drill.assertIn("older release", drill.call("failover", exit_code=3).text())
+    drill.call("failover", "--force")
+    drill.assert_failed_over()

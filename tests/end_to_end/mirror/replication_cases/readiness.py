@@ -13,12 +13,11 @@ import termios
 import threading
 import types
 
-from tests.end_to_end import admin, copying, released, secured
+from tests.end_to_end import admin, copying, secured
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.mirror.replication_cases.topic_records import RECORDS_TOPIC
 from tests.end_to_end.versions import long_only
-from tests.support.process import Process
 
 REPORTS_TOPIC = "__mirrorpid_progress"
 
@@ -27,7 +26,7 @@ def codes(findings):
     return {one["code"] for one in findings}
 
 
-class Cases(Case):
+class StatusCase(Case):
     def assess(self, *reasons, arguments=()):
         """Asserts the codes of the reasons and the exit code, and returns the output."""
         process = self._spawn("status", "--format", "json", *arguments)
@@ -68,6 +67,8 @@ class Cases(Case):
                 stack.enter_context(self.source.relay.holding_responses(api, lambda _: True))
             yield
 
+
+class Cases(StatusCase):
     def test_without_a_mirror_only_a_complete_copy_is_ready(self):
         self.topic += "-long" * 20
         self.create_source()
@@ -195,22 +196,6 @@ class Cases(Case):
         self.assertIn("User:application", str(self.assess("acls", arguments=["--acls"])["acls"]))
         self.once("--acls")
         self.assertEqual(self.assess()["acls"], [])
-
-    @long_only
-    def test_an_older_instance_is_reported_until_it_leaves(self):
-        self.create_source()
-        command = copying.command("mirror", self.source, self.destination, self.topic, "--group", self.mirror_group)
-        older = self._track(Process([released.program(), *command[1:]], self._directory / "older.log"))
-        self.wait_copied()
-        self.assess("older_instance", "unrecorded", arguments=["--group", self.mirror_group])
-        mirror = self.start()
-        self.wait(lambda: self.stored(REPORTS_TOPIC, self.topic).get("older_instances"), "a report of the instance")
-        with self.source_down():
-            self.assess("source_unreachable", "older_instance")
-        older.terminate()
-        self._processes.append(mirror)
-        self.wait(lambda: not self.stored(REPORTS_TOPIC, self.topic)["older_instances"], "a report without it")
-        self.assess()
 
     @long_only
     def test_copying_works_without_permission_for_reports(self):
