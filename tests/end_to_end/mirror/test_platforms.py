@@ -84,7 +84,11 @@ class Platforms(unittest.TestCase):
 
         source_topics.produce(self.source, f"{prefix}-plain", source_topics.records(10))
         self.expect(0, "promote", f"{prefix}-plain", "--yes")
-        failover = self.expect(0, "failover", f"{prefix}-transactional", "--yes")
+        # A copy that has stopped at a hole fails over too, but the command must not call that a success.
+        is_complete = "transactional" in copied
+        failover = self.expect(0 if is_complete else 1, "failover", f"{prefix}-transactional", "--yes")
+        self.assertIn(f"{prefix}-transactional: promoted", failover)
+        self.assertEqual("[incomplete_copy]" in failover, not is_complete, failover)
         self.assertEqual("could still be appended" in failover, "seal" in shortfalls, failover)
         self.assertFalse([topic for topic in self.topics() if "trial" in topic])
         return log
