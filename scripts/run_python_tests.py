@@ -147,18 +147,20 @@ class ModuleRun:
         self.results = Path(folder) / f"{module.partition(',')[0]}.xml"
         self.output = open(Path(folder) / f"{module.partition(',')[0]}.log", "w+b")
         self.began = time.monotonic()
+        # The kernel interrupts the module if this process is killed.
         self.process = subprocess.Popen(
-            [sys.executable, Path(__file__).resolve(), "--top", top, "--module", module, "--results", self.results],
+            ["setpriv", "--pdeathsig", "INT", sys.executable, Path(__file__).resolve(), "--top", top, "--module", module,
+             "--results", self.results],
             cwd=top, stdin=subprocess.DEVNULL, stdout=self.output, stderr=subprocess.STDOUT, start_new_session=True)
 
-    def stop(self):
-        """An interrupt lets the module's tests clean up; what is left of its session after a while is killed."""
-        self.process.send_signal(signal.SIGINT)
-        try:
-            self.process.wait(timeout=30)
-        except subprocess.TimeoutExpired:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
+    def collect(self):
+        """Kills what is left of the module's process group, such as a build's compilers. Until its status is collected,
+        no other process can get the group's id."""
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+    def has_ended(self):
+        return os.waitid(os.P_PID, self.process.pid, os.WEXITED | os.WNOWAIT | os.WNOHANG) is not None
 
     def print_output(self, cpu_seconds):
         self.output.seek(0)
@@ -184,11 +186,16 @@ def run_modules(top, modules, jobs, folder, ended):
                 running[run.process.pid] = run
             # Looks, and leaves the collecting of the status to Popen.
             run = running.pop(os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT).si_pid)
-            run.process.wait()
+            run.collect()
             ended(run)
     finally:
+        for pid in running:
+            os.kill(pid, signal.SIGINT)  # lets the tests clean up
+        deadline = time.monotonic() + 30
         for run in running.values():
-            run.stop()
+            while not run.has_ended() and time.monotonic() < deadline:
+                time.sleep(0.05)
+            run.collect()
             ended(run)
 
 
@@ -247,6 +254,8 @@ def main():
     sys.path.insert(0, str(args.top))
     if args.module:
         return run_module(args.module, args.results)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
     modules = modules_under(args.top, args.folders, {args.top / name for name in args.excepted})
     return run_all(args.top, modules, max(args.jobs, 1), args.results)
 

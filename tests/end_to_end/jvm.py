@@ -21,6 +21,12 @@ def class_file(version):
     return jars / f"classes-{int(program.stat().st_mtime)}.jsa"
 
 
+@functools.cache
+def _temporary_files():
+    """A killed JVM leaves the native libraries of its codecs behind."""
+    return f"-Djava.io.tmpdir={temporary_directory('mirrorpid-jvm-')}"
+
+
 def command(version, *flags, classes=None, patches=None):
     """The beginning of a command line: options and Kafka's jars, behind them a directory of other classes.
     The classes in the directory `patches` replace Kafka's own."""
@@ -29,7 +35,7 @@ def command(version, *flags, classes=None, patches=None):
     shared = [f"-XX:SharedArchiveFile={class_file(version)}"] if class_file(version).exists() else []
     if patches:
         path, shared = [str(patches), *path], []
-    return [kafka_jars.java(), *flags, *_FLAGS, *shared, "-cp", ":".join(path)]
+    return [kafka_jars.java(), *flags, *_FLAGS, _temporary_files(), *shared, "-cp", ":".join(path)]
 
 
 @functools.lru_cache(maxsize=None)

@@ -229,6 +229,28 @@ class PythonTests(unittest.TestCase):
                          [("suite.test_first.T.test_a", 0), ("suite.test_second.T.test_waits", 1),
                           ("suite.test_second.T.test_would_be_next", 1)])
 
+    def test_a_run_that_is_ended_leaves_no_process_behind(self):
+        """The child of an interrupted child stands for a compiler. All of them keep the pipe open."""
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            with self.subTest(signal=number.name), tempfile.TemporaryDirectory() as folder:
+                pipe = Path(folder, "pipe")
+                os.mkfifo(pipe)
+                Path(folder, "test_builds.py").write_text(textwrap.dedent(f"""
+                    import subprocess, unittest
+                    class T(unittest.TestCase):
+                        def test_builds(self):
+                            build = "(echo runs; sleep 120; echo left behind) & wait"
+                            subprocess.run(["sh", "-c", build], stdout=open({str(pipe)!r}, "w"))
+                """))
+                options = ["--top", folder, "--results", f"{folder}/results.xml", "test_builds.py"]
+                run = subprocess.Popen([sys.executable, SCRIPTS / "run_python_tests.py", *options],
+                                       stdout=subprocess.DEVNULL)
+                with open(pipe) as told:
+                    self.assertEqual(told.readline(), "runs\n")
+                    run.send_signal(number)
+                    self.assertEqual(told.read(), "")
+                self.assertEqual(run.wait(), 130)
+
     def test_an_excepted_module_does_not_run(self):
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "suite").mkdir()
