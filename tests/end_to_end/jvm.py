@@ -4,6 +4,7 @@ Most of a broker's start is reading classes. The JVM can keep them in a file bet
 in half the time. The file lies beside the jars; a broker that ends in peace makes it, once for each Kafka and each JVM."""
 
 import functools
+import hashlib
 import pathlib
 import shutil
 import subprocess
@@ -40,13 +41,21 @@ def command(version, *flags, classes=None, patches=None):
 
 @functools.lru_cache(maxsize=None)
 def compile_class(version, source):
-    """Compiles a program that is one file, once a process; the directory with its classes."""
+    """Compiles a program that is one file, unless the jars' folder has it from an earlier run; the directory with its
+    classes."""
     jars = kafka_jars.get(version)
     compiler = shutil.which(pathlib.Path(kafka_jars.java()).with_name("javac"))
     if not compiler:
         raise kafka_jars.Unavailable(source.stem, "javac is not installed")
-    directory = temporary_directory("mirrorpid-java-")
-    subprocess.run([compiler, "-cp", f"{jars}/*", "-d", directory, source], check=True, timeout=_TIMEOUT)
+    digest = hashlib.sha256(class_file(version).name.encode() + source.read_bytes()).hexdigest()[:12]
+    directory = jars / "programs" / f"{source.stem}-{digest}"
+    directory.parent.mkdir(exist_ok=True)
+    with kafka_jars.lock(directory.with_name(f"{source.stem}.lock")):
+        if not directory.exists():
+            unfinished = directory.with_name(f"{source.stem}.unfinished")
+            shutil.rmtree(unfinished, ignore_errors=True)
+            subprocess.run([compiler, "-cp", f"{jars}/*", "-d", unfinished, source], check=True, timeout=_TIMEOUT)
+            unfinished.rename(directory)
     return directory
 
 

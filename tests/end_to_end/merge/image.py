@@ -7,6 +7,7 @@ import socket
 import subprocess
 import unittest
 
+from tests.end_to_end import kafka_jars
 from tests.end_to_end.versions import IS_LONG
 from tests.support import debian, mirrorpid, ports
 from tests.support.process import Process, temporary_directory, wait_until
@@ -40,7 +41,13 @@ def build():
         raise unittest.SkipTest("needs podman, as root")
     if not (mirrorpid.REPOSITORY / ".git").exists():
         raise unittest.SkipTest("this source tree is not a git checkout")
-    directory = temporary_directory("mirrorpid-image-")
+    # A module that waits here finds the layers of the first one, instead of compiling beside it.
+    debian.cache().mkdir(parents=True, exist_ok=True)
+    with kafka_jars.lock(debian.cache() / "image.lock"):
+        _build(temporary_directory("mirrorpid-image-"))
+
+
+def _build(directory):
     if subprocess.run(["podman", "image", "exists", _BASE], check=False).returncode != 0:
         archive = directory / "base.tar"
         run("mmdebstrap", "--variant=minbase", "trixie", archive, f"deb {debian.package_mirror()} trixie main")
