@@ -148,19 +148,6 @@ class Copying:
         (row,) = [line.split() for line in groups("--describe", "--group", set_back).splitlines() if topic in line]
         self.assertEqual(row[3], "2")
 
-    @long_only
-    def test_a_topic_of_somebody_else_is_refused_and_the_others_go_on(self):
-        taken, free = (f"{name}-{self.versions[0]}" for name in ("taken", "free"))
-        for topic in (taken, free):
-            self.source.create_topic(topic)
-            produce(self.source, topic, [(b"k", b"the source's")] * 3)
-        self.destination.create_topic(taken)
-        produce(self.destination, taken, [(b"k", b"another")] * 2)
-        out = self.mirror(taken, free, exit_code=1)
-        self.assertIn(f"stopped {taken}-0: ", out)
-        self.assertIn("holds other records than the source", out)
-        self.assert_same(free)
-
     def start(self, *arguments):
         options = (*self.group(), *arguments, "--session-timeout", "6s")
         mirror = copying.Mirror(self.source, self.destination, *options)
@@ -210,65 +197,6 @@ class Copying:
         self.wait_copied(topic)
         self.assert_same(topic)
 
-    @long_only
-    def test_a_new_topic_is_copied_after_others_were_recreated_and_deleted(self):
-        """A recreated topic must leave no freed entry in librdkafka's metadata cache."""
-        prefix = f"churn-{self.versions[0]}"
-        topics = [f"{prefix}-{number}" for number in range(6)]
-
-        def create(topic, count):
-            self.source.create_topic(topic)
-            produce(self.source, topic, [(b"k", b"v")] * count)
-
-        for topic in topics:
-            create(topic, 1)
-        mirror = self.start(f"{prefix}-.*")
-        for topic in topics:
-            self.wait_copied(topic)
-        for topic in topics:
-            self.source.delete_topic(topic)
-            create(topic, 2)
-        for topic in topics:
-            wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
-            self.destination.delete_topic(topic)
-        for topic in topics:
-            self.wait_copied(topic)
-        self.source.delete_topic(topics.pop())
-        topics.append(f"{prefix}-new")
-        create(topics[-1], 3)
-        self.wait_copied(topics[-1])
-        self.assert_same(*topics)
-        self.assertEqual(mirror.terminate(), 0, mirror.log())
-
-    @long_only
-    def test_a_copy_that_has_become_an_original_keeps_its_configuration(self):
-        """The source's could delete what nobody else has."""
-        original, copy = (f"{name}-{self.versions[0]}" for name in ("became-original", "still-a-copy"))
-        for topic in (original, copy):
-            self.source.create_topic(topic, 2)
-            for partition in range(2):
-                produce(self.source, topic, [(b"k", b"v")], partition)
-        self.mirror(original, copy)
-        produce(self.destination, original, [(b"k", b"after the failover")] * 5, 1)
-        hour = "3600000"
-        address = self.source.bootstrap[0]
-        for topic in (original, copy):
-            produce(self.source, topic, [(b"k", b"for a while")] * 50, 1)  # so that its offsets are no reason for doubt
-            change = ("--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", f"delete.retention.ms={hour}")
-            self.source.tool("ConfigCommand", "--bootstrap-server", address, *change)
-            self.source.tool("TopicCommand", "--bootstrap-server", address, "--alter", "--topic", topic, "--partitions", 3)
-        mirrors = [self.start(original, copy) for _ in range(2)]  # of which one has the partition without foreign records
-        wait_until(lambda: self.tombstone_retention(copy) == hour, TIMEOUT, "the configuration of the copy")
-        wait_until(lambda: self.destination.end_offset(copy, 1) == 51, TIMEOUT, "the records of the copy")
-        told = f"topic {original}: its partitions and configuration at the destination stay as they are"
-        wait_until(lambda: any(told in mirror.log() for mirror in mirrors), TIMEOUT, "the judgement")
-        self.assertNotEqual(self.tombstone_retention(original), hour)
-        self.assertEqual([len(self.destination.leaders(topic)) for topic in (original, copy)], [2, 3])
-        for mirror in mirrors:
-            mirror.terminate()
-        code, out = copying.run("mirror", self.source, self.destination, *self.group(), "--once", original)
-        self.assertEqual(code, 1, out)
-
     def tombstone_retention(self, topic):
         """At the destination."""
         resource = {"resource_type": 2, "resource_name": topic, "configuration_keys": ["delete.retention.ms"]}
@@ -286,19 +214,6 @@ class Copying:
         self.destination.delete_topic(topic)
         self.wait_copied(topic)
         self.assert_same(topic)
-
-    def test_mirrors_in_both_directions_do_not_copy_each_others_copies(self):
-        here, there = (f"{name}-both-{self.versions[0]}" for name in ("here", "there"))
-        self.source.create_topic(here)
-        self.destination.create_topic(there)
-        forth, back = (self.source, self.destination, "--prefix", "a."), (self.destination, self.source, "--prefix", "b.")
-        for way, topic in ((forth, here), (back, there), (forth, f".*-both-{self.versions[0]}"), (back, f".*-both-{self.versions[0]}")):
-            code, out = copying.run("mirror", *way, "--once", topic)
-            self.assertEqual(code, 0, out)
-        self.assertIn(f"topic a.{here}: left out", out)
-        own = f"-both-{self.versions[0]}"  # the pair of the opposite direction uses the same clusters
-        self.assertEqual([name for name in self.topics(self.source) if own in name], [f"b.{there}", here])
-        self.assertEqual([name for name in self.topics(self.destination) if own in name], [f"a.{here}", there])
 
     @staticmethod
     def topics(cluster):
@@ -330,18 +245,6 @@ class Copying:
         wait_until(lambda: "more than the destination takes" in mirror.log(), TIMEOUT, "a line about it")
         self.wait_copied(topic)  # the mirror keeps the source's limit there
 
-    def test_a_copy_that_is_interrupted_is_no_success_and_ends_at_once_however_slowly_it_may_read(self):
-        topic = f"slow-{self.versions[0]}"
-        self.source.create_topic(topic, 6)
-        for partition in range(6):
-            for _ in range(2):  # of which one is read at a time
-                produce(self.source, topic, [(b"k", bytes(1_000_000))], partition)
-        mirror = self.start(topic, "--once", "--rate", "64KiB")
-        has_begun = lambda: self.destination.leaders(topic) and self.destination.end_offset(topic, 0) == 1  # noqa: E731
-        wait_until(has_begun, TIMEOUT, "the first records")
-        self.assertEqual(mirror.terminate(), 1)
-        self.assertIn("ended before all was copied", mirror.log())
-
     def test_records_that_expired_before_they_were_copied_are_counted(self):
         topic = f"expiring-{self.versions[0]}"
         self.source.create_topic(topic)
@@ -365,16 +268,6 @@ class Copying:
         self.assertEqual(self.source.delete_records(topic, 8), 0)
         self.assertIn("offsets=2", self.mirror(topic, "--follow-log-start", "off"))
         self.assertEqual(self.destination.start_offset(topic, 0), 0)
-
-    def test_records_that_the_destination_alone_has_are_a_difference(self):
-        topic = f"longer-{self.versions[0]}"
-        self.source.create_topic(topic)
-        produce(self.source, topic, [(b"k", b"v")] * 3)
-        self.mirror(topic)
-        produce(self.destination, topic, [(b"k", b"not the source's")] * 2)
-        code, out = copying.run("verify", self.source, self.destination, topic)
-        self.assertEqual(code, 3, out)
-        self.assertIn(f"{topic}-0 offset 3: offsets up to 4 exist only at the destination", out)
 
     def test_what_would_be_done_is_told_and_not_done(self):
         topic = f"planned-{self.versions[0]}"
@@ -457,6 +350,117 @@ class Copying:
         self.assertEqual(mirror.terminate(), 0, mirror.log_tail())
         self.assert_same(first, second)
 
+
+class AnyVersion:
+    """The brokers' versions make no difference to these, so one pair covers them."""
+
+    @long_only
+    def test_a_topic_of_somebody_else_is_refused_and_the_others_go_on(self):
+        taken, free = (f"{name}-{self.versions[0]}" for name in ("taken", "free"))
+        for topic in (taken, free):
+            self.source.create_topic(topic)
+            produce(self.source, topic, [(b"k", b"the source's")] * 3)
+        self.destination.create_topic(taken)
+        produce(self.destination, taken, [(b"k", b"another")] * 2)
+        out = self.mirror(taken, free, exit_code=1)
+        self.assertIn(f"stopped {taken}-0: ", out)
+        self.assertIn("holds other records than the source", out)
+        self.assert_same(free)
+
+    @long_only
+    def test_a_new_topic_is_copied_after_others_were_recreated_and_deleted(self):
+        """A recreated topic must leave no freed entry in librdkafka's metadata cache."""
+        prefix = f"churn-{self.versions[0]}"
+        topics = [f"{prefix}-{number}" for number in range(6)]
+
+        def create(topic, count):
+            self.source.create_topic(topic)
+            produce(self.source, topic, [(b"k", b"v")] * count)
+
+        for topic in topics:
+            create(topic, 1)
+        mirror = self.start(f"{prefix}-.*")
+        for topic in topics:
+            self.wait_copied(topic)
+        for topic in topics:
+            self.source.delete_topic(topic)
+            create(topic, 2)
+        for topic in topics:
+            wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
+            self.destination.delete_topic(topic)
+        for topic in topics:
+            self.wait_copied(topic)
+        self.source.delete_topic(topics.pop())
+        topics.append(f"{prefix}-new")
+        create(topics[-1], 3)
+        self.wait_copied(topics[-1])
+        self.assert_same(*topics)
+        self.assertEqual(mirror.terminate(), 0, mirror.log())
+
+    @long_only
+    def test_a_copy_that_has_become_an_original_keeps_its_configuration(self):
+        """The source's could delete what nobody else has."""
+        original, copy = (f"{name}-{self.versions[0]}" for name in ("became-original", "still-a-copy"))
+        for topic in (original, copy):
+            self.source.create_topic(topic, 2)
+            for partition in range(2):
+                produce(self.source, topic, [(b"k", b"v")], partition)
+        self.mirror(original, copy)
+        produce(self.destination, original, [(b"k", b"after the failover")] * 5, 1)
+        hour = "3600000"
+        address = self.source.bootstrap[0]
+        for topic in (original, copy):
+            produce(self.source, topic, [(b"k", b"for a while")] * 50, 1)  # so that its offsets are no reason for doubt
+            change = ("--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", f"delete.retention.ms={hour}")
+            self.source.tool("ConfigCommand", "--bootstrap-server", address, *change)
+            self.source.tool("TopicCommand", "--bootstrap-server", address, "--alter", "--topic", topic, "--partitions", 3)
+        mirrors = [self.start(original, copy) for _ in range(2)]  # of which one has the partition without foreign records
+        wait_until(lambda: self.tombstone_retention(copy) == hour, TIMEOUT, "the configuration of the copy")
+        wait_until(lambda: self.destination.end_offset(copy, 1) == 51, TIMEOUT, "the records of the copy")
+        told = f"topic {original}: its partitions and configuration at the destination stay as they are"
+        wait_until(lambda: any(told in mirror.log() for mirror in mirrors), TIMEOUT, "the judgement")
+        self.assertNotEqual(self.tombstone_retention(original), hour)
+        self.assertEqual([len(self.destination.leaders(topic)) for topic in (original, copy)], [2, 3])
+        for mirror in mirrors:
+            mirror.terminate()
+        code, out = copying.run("mirror", self.source, self.destination, *self.group(), "--once", original)
+        self.assertEqual(code, 1, out)
+
+    def test_mirrors_in_both_directions_do_not_copy_each_others_copies(self):
+        here, there = (f"{name}-both-{self.versions[0]}" for name in ("here", "there"))
+        self.source.create_topic(here)
+        self.destination.create_topic(there)
+        forth, back = (self.source, self.destination, "--prefix", "a."), (self.destination, self.source, "--prefix", "b.")
+        for way, topic in ((forth, here), (back, there), (forth, f".*-both-{self.versions[0]}"), (back, f".*-both-{self.versions[0]}")):
+            code, out = copying.run("mirror", *way, "--once", topic)
+            self.assertEqual(code, 0, out)
+        self.assertIn(f"topic a.{here}: left out", out)
+        own = f"-both-{self.versions[0]}"  # the pair of the opposite direction uses the same clusters
+        self.assertEqual([name for name in self.topics(self.source) if own in name], [f"b.{there}", here])
+        self.assertEqual([name for name in self.topics(self.destination) if own in name], [f"a.{here}", there])
+
+    def test_a_copy_that_is_interrupted_is_no_success_and_ends_at_once_however_slowly_it_may_read(self):
+        topic = f"slow-{self.versions[0]}"
+        self.source.create_topic(topic, 6)
+        for partition in range(6):
+            for _ in range(2):  # of which one is read at a time
+                produce(self.source, topic, [(b"k", bytes(1_000_000))], partition)
+        mirror = self.start(topic, "--once", "--rate", "64KiB")
+        has_begun = lambda: self.destination.leaders(topic) and self.destination.end_offset(topic, 0) == 1  # noqa: E731
+        wait_until(has_begun, TIMEOUT, "the first records")
+        self.assertEqual(mirror.terminate(), 1)
+        self.assertIn("ended before all was copied", mirror.log())
+
+    def test_records_that_the_destination_alone_has_are_a_difference(self):
+        topic = f"longer-{self.versions[0]}"
+        self.source.create_topic(topic)
+        produce(self.source, topic, [(b"k", b"v")] * 3)
+        self.mirror(topic)
+        produce(self.destination, topic, [(b"k", b"not the source's")] * 2)
+        code, out = copying.run("verify", self.source, self.destination, topic)
+        self.assertEqual(code, 3, out)
+        self.assertIn(f"{topic}-0 offset 3: offsets up to 4 exist only at the destination", out)
+
     def test_the_service_copies_and_tells_how_it_is(self):
         topic, port = f"served-{self.versions[0]}", ports.free_ports(2)
         self.source.create_topic(topic)
@@ -518,9 +522,9 @@ class Copying:
 
 for _source, _destination in PAIRS:
     _name = f"From{_source.replace('.', '')}To{_destination.replace('.', '')}"
-    globals()[_name] = type(
-        _name, (Copying, unittest.TestCase), {"versions": (_source, _destination), "__module__": __name__}
-    )
+    _mixins = (Copying, AnyVersion) if (_source, _destination) == PAIRS[0] else (Copying,)
+    _members = {"versions": (_source, _destination), "__module__": __name__}
+    globals()[_name] = type(_name, (*_mixins, unittest.TestCase), _members)
 
 if __name__ == "__main__":
     unittest.main()
