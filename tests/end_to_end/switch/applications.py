@@ -20,7 +20,7 @@ import pathlib
 import re
 import time
 
-from tests.end_to_end import admin, client_programs, kafka_jars, topic_reader
+from tests.end_to_end import admin, client_programs, jvm, kafka_jars, topic_reader
 from tests.support.process import Process, temporary_directory
 
 PRODUCERS = ("idempotent", "transactional")
@@ -39,9 +39,12 @@ def now():
 
 
 def java(version, source=_HERE / "Clients.java"):
-    jars = kafka_jars.get(version, "streams")
-    flags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
-    return [kafka_jars.java(), *flags, "-cp", f"{jars}/*", source]
+    """The command for a program that is one file and may use Kafka Streams."""
+    broker_jars, jars = kafka_jars.get(version), kafka_jars.get(version, "streams")
+    classes = jvm.compile_class(jars.name, source)  # kafka_jars.get also finds fetched jars by their folder's name
+    # After the broker's jars, so that the JVM can use their shared classes.
+    added = sorted(jar for jar in jars.glob("*.jar") if not (broker_jars / jar.name).exists())
+    return [*jvm.command(version, "-Xmx256m", classes=":".join(map(str, [*added, classes]))), source.stem]
 
 
 def librdkafka():

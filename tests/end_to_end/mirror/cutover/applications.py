@@ -3,9 +3,10 @@
 import pathlib
 import re
 
-from tests.end_to_end import admin, kafka_jars, secured
+from tests.end_to_end import admin, secured
 from tests.end_to_end.mirror.cutover.site import DENIED
 from tests.end_to_end.mirror.cutover.suite import scenario
+from tests.end_to_end.switch.applications import java
 from tests.support.process import temporary_directory
 
 _PRODUCERS = ("idempotent", "transactional")
@@ -18,9 +19,8 @@ class Applications:
     def __init__(self, drill, program="Applications.java"):
         self._drill = drill
         self._directory = temporary_directory("mirrorpid-applications-")
-        java = [kafka_jars.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
-        java += ["-cp", f"{kafka_jars.get('4.4.0', 'streams')}/*", pathlib.Path(__file__).with_name(program)]
-        self.process = drill.spawn(*java, drill.source.servers, secured.PASSWORD, drill.topic, self._directory)
+        command = java("4.4.0", pathlib.Path(__file__).with_name(program))
+        self.process = drill.spawn(*command, drill.source.servers, secured.PASSWORD, drill.topic, self._directory)
 
     def events(self, kind):
         return re.findall(rf"(?m)^{kind} (\S+)\n", self.process.output())

@@ -4,9 +4,10 @@ import pathlib
 import re
 import subprocess
 
-from tests.end_to_end import admin, kafka, kafka_jars, secured
+from tests.end_to_end import admin, kafka, secured
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import Case, warnings
+from tests.end_to_end.switch import applications
 from tests.end_to_end.versions import long_only
 from tests.support.process import temporary_directory
 
@@ -61,10 +62,8 @@ class Cases(Case):
     def count_words(self, cluster, words, last_word):
         """Appends "word" so many times, runs the application with no local state, and returns its total."""
         logs.produce(cluster, self.topic, [(None, b"word")] * words + [(None, last_word.encode())])
-        command = [kafka_jars.java(), "-XX:TieredStopAtLevel=1", "-Xmx256m"]
-        command += ["-cp", f"{kafka_jars.get(cluster.version, 'streams')}/*"]
-        command += [pathlib.Path(__file__).with_name("WordCount.java"), cluster.bootstrap[0], self.topic, last_word]
-        command += [temporary_directory("mirrorpid-streams-")]
+        command = applications.java(cluster.version, pathlib.Path(__file__).with_name("WordCount.java"))
+        command += [cluster.bootstrap[0], self.topic, last_word, temporary_directory("mirrorpid-streams-")]
         done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return int(done.stdout.split()[-1])
