@@ -19,6 +19,7 @@ _TIMEOUT = 120  # seconds
 _TOPIC_RESOURCE = 2
 _BROKER_RESOURCE = 4
 _COORDINATOR_ERRORS = {14, 15, 16}  # COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
+_ELECTION_NOT_NEEDED = 84
 _TRANSACTION_KEY = 1
 
 
@@ -86,6 +87,22 @@ def committed(cluster: Cluster, group: str, topic: str, field: str = "committed_
     return {row["partition_index"]: row[field] for one in topics if one["name"] == topic for row in one["partitions"]}
 
 
+def delete_group(cluster: Cluster, group: str) -> None:
+    """The group must exist and have no members."""
+    _call_for_key(cluster, group, "DeleteGroups", 1, {"groups_names": [group]})
+
+
+def add_partitions(cluster: Cluster, topic: str, count: int) -> None:
+    """Raises a topic's number of partitions to `count`. The brokers learn of them a moment later."""
+    call(cluster, "CreatePartitions", 1, {"topics": [{"name": topic, "count": count}]})
+
+
+def reassign(cluster: Cluster, topic: str, replicas: Mapping[int, list[int]]) -> None:
+    """Starts a reassignment to {partition: nodes}."""
+    partitions = [{"partition_index": partition, "replicas": nodes} for partition, nodes in replicas.items()]
+    call(cluster, "AlterPartitionReassignments", 0, {"topics": [{"name": topic, "partitions": partitions}]})
+
+
 def configs(cluster: Cluster, topic: str) -> dict[str, str]:
     """A topic's effective configuration, defaults included."""
     resource = {"resource_type": _TOPIC_RESOURCE, "resource_name": topic, "configuration_keys": None}
@@ -134,6 +151,16 @@ def elect_preferred(cluster: Cluster, topic: str, partition: int = 0) -> int:
         return row if row["leader_id"] == row["replica_nodes"][0] else None
 
     return wait_until(attempt, _TIMEOUT, f"the preferred leader of {topic}-{partition}")["leader_id"]
+
+
+def elect_all_preferred(cluster: Cluster) -> None:
+    """Repeats a preferred leader election of all partitions until the controller refuses none."""
+
+    def attempt() -> bool:
+        response = _send(cluster, "ElectLeaders", 1, {"topic_partitions": None})
+        return set(_error_codes(response)) <= {_ELECTION_NOT_NEEDED}
+
+    wait_until(attempt, _TIMEOUT, "the preferred leaders")
 
 
 def subscribe(cluster: Cluster, group: str, topic: str, partitions: list[int]) -> None:

@@ -1,4 +1,4 @@
-"""Messages about groups, quotas and ACLs, in the form of kafka_messages.py."""
+"""Messages about groups, partitions, quotas and ACLs, in the form of kafka_messages.py."""
 
 MESSAGES = {}
 
@@ -228,4 +228,48 @@ entries [] null 0+
   values []
     key string
     value float64
+""")
+
+_api("CreatePartitions", 37, 3, 2, """
+topics []
+  name string
+  count int32
+  assignments [] null 0+ = null
+    broker_ids []int32
+timeout_ms int32 = 30000
+validate_only bool
+""", """
+throttle_time_ms int32
+results []
+  name string
+  error_code int16
+  error_message string null 0+ = null
+""")
+
+_api("DeleteGroups", 42, 2, 2, """
+groups_names []string
+""", """
+throttle_time_ms int32
+results []
+  group_id string
+  error_code int16
+""")
+
+_api("AlterPartitionReassignments", 45, 0, 0, """
+timeout_ms int32 = 60000
+topics []
+  name string
+  partitions []
+    partition_index int32
+    replicas []int32 null 0+ = null
+""", """
+throttle_time_ms int32
+error_code int16
+error_message string null 0+ = null
+responses []
+  name string
+  partitions []
+    partition_index int32
+    error_code int16
+    error_message string null 0+ = null
 """)

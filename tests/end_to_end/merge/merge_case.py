@@ -71,8 +71,7 @@ def producer_ids(cluster, topic):
 
 
 def add_partitions(cluster, topic, count):
-    server = cluster.bootstrap[0]
-    cluster.tool("TopicCommand", "--bootstrap-server", server, "--alter", "--topic", topic, "--partitions", count)
+    admin.add_partitions(cluster, topic, count)
 
     def is_ready():
         ends = end_offsets(cluster, topic)

@@ -61,22 +61,18 @@ def promote(topic, old, new):
     run("promote", *between(old, new), topic, "--yes")
 
 
-def delete_group(group):
-    SOURCE.tool("ConsumerGroupCommand", "--bootstrap-server", SOURCE.bootstrap[0], "--delete", "--group", group)
-
-
 class Positions(unittest.TestCase):
     def test_a_merge_goes_on_without_its_group_and_asks_if_the_destination_has_no_position_either(self):
         create("expired", 10)
         words = "expired", "--group", "expired"
         merge(*words)
-        delete_group("expired")
+        admin.delete_group(SOURCE, "expired")
         self.assertEqual(admin.committed(SOURCE, "expired", "expired").get(0, -1), -1)
         write(SOURCE, "expired", numbered("second", 10))
         merge(*words, "--start", "latest")
         self.assertEqual(values(HUB, "expired"), values(SOURCE, "expired"))
 
-        delete_group("expired")
+        admin.delete_group(SOURCE, "expired")
         HUB.delete_topic("__mirrorpid_merges")
         write(SOURCE, "expired", numbered("third", 10))
         self.assertIn("the partition has no position", merge(*words, exit_code=1))

@@ -1,7 +1,6 @@
 """A cluster in which a test moves leaders and interrupts replication while all brokers keep serving clients."""
 
 import contextlib
-import json
 import socket
 
 from tests.end_to_end import admin, kafka
@@ -91,11 +90,7 @@ class ReplicatedCluster(kafka.Cluster):
     def prefer_leader(self, topic, node):
         """Makes `node` the first replica of partition 0. The leader stays until elect_preferred_leader."""
         replicas = sorted(self._partition(topic)["replica_nodes"], key=lambda replica: replica != node)
-        assignment = {"topic": topic, "partition": 0, "replicas": replicas}
-        plan = self.directory / "reassignment.json"
-        plan.write_text(json.dumps({"version": 1, "partitions": [assignment]}))
-        options = ("--bootstrap-server", self.bootstrap[0], "--execute", "--reassignment-json-file", plan)
-        self.tool("ReassignPartitionsCommand", *options)
+        admin.reassign(self, topic, {0: replicas})
         wait_until(lambda: self._partition(topic)["replica_nodes"] == replicas, _TIMEOUT, "the reassignment")
 
     def elect_preferred_leader(self, topic):

@@ -6,7 +6,7 @@ It takes minutes, so it runs with MIRRORPID_LONG=1 only."""
 import re
 import unittest
 
-from tests.end_to_end import kafka, kafka_jars, programs
+from tests.end_to_end import admin, kafka, kafka_jars, programs
 from tests.end_to_end.collisions import IS_LONG, Proxy
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import ports
@@ -134,12 +134,9 @@ class MirrorMaker:
 
     def lags(self):
         """{partition: records that the group has still to read at the destination}"""
-        described = self.destination.tool(
-            *("ConsumerGroupCommand", "--bootstrap-server", self.destination.bootstrap[0]),
-            *("--describe", "--group", "readers"),
-        )
-        rows = re.findall(rf"^readers +src\.{TOPIC} +(\d+) +(\d+) +(\d+) +(\d+)", described, re.MULTILINE)
-        return {int(partition): int(lag) for partition, _, _, lag in rows}
+        offsets = admin.committed(self.destination, "readers", f"src.{TOPIC}")
+        ends = {partition: self.destination.end_offset(f"src.{TOPIC}", partition) for partition in offsets}
+        return {index: ends[index] - offset for index, offset in offsets.items() if 0 <= offset <= ends[index]}
 
     def assert_mirrored(self, process):
         source = {p: committed_records(batches) for p, batches in read_batches(self.source, TOPIC).items()}

@@ -7,7 +7,7 @@ The restart of all brokers takes minutes, so it runs with MIRRORPID_LONG=1 only.
 import time
 import unittest
 
-from tests.end_to_end import kafka
+from tests.end_to_end import admin, kafka
 from tests.end_to_end.collisions import CONFIGS, FIRST, IS_LONG, REGION, SECOND, SEED, Judgement, Proxy, sources
 from tests.end_to_end.collisions import check_built
 from tests.end_to_end.proxy.producer_load import JavaLoad, JavaReader, LibrdkafkaLoad
@@ -149,8 +149,7 @@ class BrokersRestart:
         return all(len(row["isr_nodes"]) == 3 for row in rows)
 
     def elect_preferred_leaders(self):
-        options = ("--election-type", "preferred", "--all-topic-partitions")
-        self.cluster.tool("LeaderElectionCommand", "--bootstrap-server", self.cluster.bootstrap[0], *options)
+        admin.elect_all_preferred(self.cluster)
         wait_until(lambda: len(set(self.cluster.leaders("mirrored").values())) == 3, 60, "the leaders to move back")
 
     def wait_for_more(self, loads):

@@ -173,7 +173,7 @@ class Weeks(EstateCase):
         self.start("orders", "recreated", "deleted", switch={"delete_copies_after": "5s"})
         admin.commit(self.a, "dead", "orders", {0: 1})
         self.deployment.wait(lambda: admin.committed(self.b, "dead", "orders"), "the group's copy")
-        self.a.tool("ConsumerGroupCommand", "--bootstrap-server", self.a.bootstrap[0], "--delete", "--group", "dead")
+        admin.delete_group(self.a, "dead")
         for topic in ("recreated", "deleted"):
             self.a.delete_topic(topic)
         self.a.create_topic("recreated")

@@ -1,5 +1,6 @@
 """What stands between a complete copy and a working cutover: ACLs of a newer Kafka, new partitions, missing copies."""
 
+from tests.end_to_end import admin
 from tests.end_to_end.mirror.cutover.site import TRANSACTIONAL_ID
 from tests.end_to_end.mirror.cutover.suite import scenario
 from tests.end_to_end.secured import ALLOW, DENY, READ, TOPIC, WRITE
@@ -43,8 +44,7 @@ def an_allow_is_withheld_if_the_destination_cannot_enforce_its_deny(drill):
 def a_partition_that_is_added_after_prepare_is_promoted_too(drill):
     drill.mirrored()
     drill.call("promote", "--prepare")
-    server = drill.a.bootstrap[0]
-    drill.a.tool("TopicCommand", "--bootstrap-server", server, "--alter", "--topic", drill.topic, "--partitions", 3)
+    admin.add_partitions(drill.a, drill.topic, 3)
     drill.wait(lambda: drill.a.ends(drill.topic) == [5, 5, 0], "the partition")
     drill.written.append([])
     (topic,) = drill.call("promote", "--commit", "--format", "json").json()["topics"]
