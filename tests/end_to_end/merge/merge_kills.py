@@ -209,8 +209,10 @@ class _KilledMerge(abc.ABC):
         producers = {index: set() for index in merged}  # pairs of a source's producer and its ID at the destination
         source_ids = collections.defaultdict(set)
         aborted_count = 0
-        for (name, source), topic in itertools.product(self.sources.items(), (self.live, self.compacted)):
-            for index, (committed, aborted) in merging.read_records(source, topic).items():
+        topics = self.live, self.compacted
+        logs = {name: merging.read_topics(source, *topics) for name, source in self.sources.items()}
+        for name, topic in itertools.product(self.sources, topics):
+            for index, (committed, aborted) in logs[name][topic].items():
                 names = {record.name for record in committed}
                 copies = [record for record in merged[index] if record.name in names]
                 self.test.assertEqual(len(copies), len(committed), f"the records of {topic}-{index} of {name}")

@@ -69,14 +69,22 @@ def _decode(lines):
     return [record for record in records if record not in aborted], aborted
 
 
-def read_records(cluster, topic):
-    """{partition: (committed records in order, set of aborted records)} in the leaders' segments."""
-    leaders = cluster.leaders(topic)
-    files = ",".join(str(path) for index, node in leaders.items() for path in cluster.segments(topic, index, node))
-    lines = {partition: [] for partition in leaders}
+def read_topics(cluster, *topics):
+    """{topic: what read_records returns}, from one run of the tool."""
+    leaders = {(topic, index): node for topic in topics for index, node in cluster.leaders(topic).items()}
+    files = ",".join(str(path) for key, node in leaders.items() for path in cluster.segments(*key, node))
+    lines = {key: [] for key in leaders}
     current = []
     for line in cluster.tool("DumpLogSegments", "--print-data-log", "--files", files).splitlines():
-        if dumping := re.match(r"Dumping .*-(\d+)/\d+\.log", line):
-            current = lines[int(dumping[1])]
+        if dumping := re.match(r"Dumping .*/([^/]+)-(\d+)/\d+\.log", line):
+            current = lines[dumping[1], int(dumping[2])]
         current.append(line)
-    return {partition: _decode(found) for partition, found in lines.items()}
+    decoded = {topic: {} for topic in topics}
+    for (topic, partition), found in lines.items():
+        decoded[topic][partition] = _decode(found)
+    return decoded
+
+
+def read_records(cluster, topic):
+    """{partition: (committed records in order, set of aborted records)} in the leaders' segments."""
+    return read_topics(cluster, topic)[topic]
