@@ -14,14 +14,14 @@ from tests.end_to_end.merge.merge_service import Service, entry
 from tests.support import mirrorpid
 from tests.support.process import wait_until
 
-SOURCE, STANDBY = kafka.Cluster("4.4.0"), kafka.Cluster("4.4.0")
+SOURCE = kafka.Cluster("4.4.0")
 HUB = ClusterWithGateways("3.9.2", nodes=3, extra={"default.replication.factor": 3})
 
 
 def setUpModule():
     programs.check_built()
-    kafka.start_all([SOURCE, STANDBY, HUB])
-    for cluster in (SOURCE, STANDBY, HUB):
+    kafka.start_all([SOURCE, HUB])
+    for cluster in (SOURCE, HUB):
         unittest.addModuleCleanup(cluster.close)
 
 
@@ -84,20 +84,21 @@ class Positions(unittest.TestCase):
         self.assertEqual(values(HUB, "expired"), values(SOURCE, "expired"))
 
     def test_a_merge_goes_on_after_its_source_and_then_its_destination_are_promoted(self):
+        standby = self.enterContext(kafka.Cluster("4.4.0"))
         create("moved", 100)
         merge("moved", "--into", "all-moved")
         write(SOURCE, "moved", numbered("second", 5))
-        promote("moved", SOURCE, STANDBY)
-        write(STANDBY, "moved", numbered("third", 5))
-        merge("moved", "--into", "all-moved", source=STANDBY)
-        self.assertEqual(values(HUB, "all-moved"), values(STANDBY, "moved"))
+        promote("moved", SOURCE, standby)
+        write(standby, "moved", numbered("third", 5))
+        merge("moved", "--into", "all-moved", source=standby)
+        self.assertEqual(values(HUB, "all-moved"), values(standby, "moved"))
         self.assertIn("source_moved", codes(report("status", "moved", "--into", "all-moved", exit_code=3)))
 
         promote("all-moved", HUB, SOURCE)
-        write(STANDBY, "moved", numbered("fourth", 5))
-        clusters = {"source": STANDBY, "destination": SOURCE}
+        write(standby, "moved", numbered("fourth", 5))
+        clusters = {"source": standby, "destination": SOURCE}
         merge("moved", "--into", "all-moved", **clusters)
-        self.assertEqual(values(SOURCE, "all-moved"), values(STANDBY, "moved"))
+        self.assertEqual(values(SOURCE, "all-moved"), values(standby, "moved"))
         self.assertEqual(report("verify", "moved", "--into", "all-moved", **clusters)["partitions"][0]["records"], 115)
 
 

@@ -31,6 +31,7 @@ class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.source, cls.destination = clusters.shared("source", "destination")
+        cls.addClassCleanup(clusters.close, "replicated")  # three idle brokers cost more than a second start
         for cluster in (cls.source, cls.destination):
             admin.committed(cluster, "none", "none")  # loads the coordinator, whichever test comes first
 

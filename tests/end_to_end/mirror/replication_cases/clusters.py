@@ -1,6 +1,5 @@
 """The clusters that the cases share. Each starts when a test first needs it."""
 
-import contextlib
 import types
 import unittest
 
@@ -108,10 +107,16 @@ _running: dict[str, relays.RelayedCluster] = {}
 
 
 def shared(*roles: str) -> list[relays.RelayedCluster]:
-    """The clusters for these keys of _ROLES. They run until the test module ends."""
+    """The clusters for these keys of _ROLES. They run until `close`, or until the test module ends."""
     missing = {role: _ROLES[role]() for role in roles if role not in _running}
     kafka.start_all(missing.values())
     for role, cluster in missing.items():
-        _running[role] = unittest.enterModuleContext(contextlib.closing(cluster))
-        unittest.addModuleCleanup(_running.pop, role)
+        _running[role] = cluster
+        unittest.addModuleCleanup(close, role)
     return [_running[role] for role in roles]
+
+
+def close(role: str) -> None:
+    """The next test that needs this role gets a new cluster."""
+    if role in _running:
+        _running.pop(role).close()
