@@ -40,10 +40,10 @@ def command(version, *flags, classes=None, patches=None):
 
 
 @functools.lru_cache(maxsize=None)
-def compile_class(version, source):
+def compile_class(version, source, *profiles):
     """Compiles a program that is one file, unless the jars' folder has it from an earlier run; the directory with its
     classes."""
-    jars = kafka_jars.get(version)
+    jars = kafka_jars.get(version, *profiles)
     compiler = shutil.which(pathlib.Path(kafka_jars.java()).with_name("javac"))
     if not compiler:
         raise kafka_jars.Unavailable(source.stem, "javac is not installed")

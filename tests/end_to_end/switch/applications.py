@@ -41,7 +41,7 @@ def now():
 def java(version, source=_HERE / "Clients.java"):
     """The command for a program that is one file and may use Kafka Streams."""
     broker_jars, jars = kafka_jars.get(version), kafka_jars.get(version, "streams")
-    classes = jvm.compile_class(jars.name, source)  # kafka_jars.get also finds fetched jars by their folder's name
+    classes = jvm.compile_class(version, source, "streams")
     # After the broker's jars, so that the JVM can use their shared classes.
     added = sorted(jar for jar in jars.glob("*.jar") if not (broker_jars / jar.name).exists())
     return [*jvm.command(version, "-Xmx256m", classes=":".join(map(str, [*added, classes]))), source.stem]
