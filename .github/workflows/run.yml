@@ -4,14 +4,18 @@ on:
   workflow_call:
     inputs:
       command: {type: string, required: true}
+      name: {type: string, default: ci}  # tells the caches and logs of one workflow's jobs apart
+      container-options: {type: string, default: ""}
 
 permissions: {contents: read}
 
 jobs:
   run:
     runs-on: ubuntu-24.04
-    container: {image: "debian:bookworm", options: --init --shm-size 2g}
-    timeout-minutes: 120
+    container:
+      image: debian:bookworm
+      options: --init --shm-size 2g ${{ inputs.container-options }}
+    timeout-minutes: 240
     env:
       LANG: C.UTF-8
       COMMAND: ${{ inputs.command }}
@@ -60,8 +64,10 @@ jobs:
         uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae  # v5.0.5
         with:
           path: ${{ env.COMPILED }}
-          key: compiled-bookworm-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: compiled-bookworm-
+          key: compiled-${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: |
+            compiled-${{ inputs.name }}:
+            compiled-ci:
       - run: HOME=/root sh -c "$COMMAND"  # Java and the scripts must agree on the home directory
       - name: Save the compiler's output, also after a failed test
         if: ${{ !cancelled() && steps.compiled.outcome == 'success' }}
@@ -71,4 +77,4 @@ jobs:
           key: ${{ steps.compiled.outputs.cache-primary-key }}
       - if: failure()
         uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
-        with: {name: test-logs, path: build/test-logs, overwrite: true}
+        with: {name: "test-logs-${{ inputs.name }}", path: build/test-logs, overwrite: true}

@@ -5,6 +5,7 @@ import unittest
 
 import yaml
 
+from tests.scripts.test_parts import parts
 from tests.support.mirrorpid import REPOSITORY
 
 WORKFLOWS = REPOSITORY / ".github/workflows"
@@ -35,6 +36,9 @@ class Workflows(unittest.TestCase):
             if "permissions" in job or "secrets" in str(job)
         }
         self.assertEqual(privileged, {"publish": "github.event_name == 'push'"})
+
+    def test_the_nightly_workflow_runs_every_part(self):
+        self.assertEqual(jobs("nightly.yml")["parts"]["strategy"]["matrix"]["part"], parts())
 
     def test_every_action_is_pinned_to_a_commit(self):
         actions = re.findall(r"uses: (\w.*)", "".join(path.read_text() for path in WORKFLOWS.glob("*.yml")))

@@ -1,0 +1,41 @@
+"""The parts of `./test.sh --all`: what the pages say of them, and which of them needs earlier releases."""
+
+import re
+import subprocess
+import unittest
+
+from tests.support.mirrorpid import REPOSITORY
+
+END_TO_END = REPOSITORY / "tests/end_to_end"
+
+
+def usage(*arguments):
+    done = subprocess.run([REPOSITORY / "test.sh", *arguments], capture_output=True, text=True, timeout=60, check=False)
+    return done.returncode, done.stderr
+
+
+def parts():
+    return usage("--help")[1].partition("The parts: ")[2].split()
+
+
+def table_with(header, page):
+    return re.search(rf"(?m)^\| {header} \|.*\n(\|.*\n)+", (REPOSITORY / page).read_text())[0]
+
+
+class Parts(unittest.TestCase):
+    def test_the_tests_page_has_one_row_for_each(self):
+        self.assertEqual(re.findall(r"(?m)^\| `([\w-]+)` \|", table_with("part", "tests/README.md")), parts())
+
+    def test_contributors_are_sent_to_each_part_that_ci_does_not_run(self):
+        cells = re.findall(r"(?m)^\|.*\|(.*)\|$", table_with("a change to", "CONTRIBUTING.md"))
+        self.assertEqual(set(re.findall(r"`([\w-]+)`", "".join(cells))), set(parts()) - {"default", "rest"})
+
+    def test_only_upgrade_tests_use_an_earlier_release(self):
+        users = [path for path in END_TO_END.rglob("*.py") if "released.program(" in path.read_text()]
+        others = [path for path in users if not path.name.endswith("_upgrade.py")]
+        self.assertEqual(others, [END_TO_END / "mirror/cutover/upgrades.py"])  # the scenarios of test_cutover_upgrade
+
+    def test_a_wrong_module_is_named_before_anything_is_installed(self):
+        for name in ("tests/end_to_end/test_none.py", "tests/end_to_end/kafka.py", "test_jobs"):
+            code, text = usage("--module", "tests/end_to_end/test_jobs.py", name)
+            self.assertEqual((code, f"'{name}' is no module" in text), (2, True), text)
