@@ -3,12 +3,14 @@
 
 import argparse
 import concurrent.futures
+import hashlib
 import json
 import os
 import re
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
@@ -20,6 +22,8 @@ INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
 # Only the version of clang that wrote a precompiled header can read it.
 PRECOMPILED_HEADER = re.compile(r" -Xclang -include(-pch)? -Xclang \S*/cmake_pch\.hxx\S*")
+PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "mirrorpid/clang-tidy"
+PASSED_SECONDS_MAX = 7 * 86400  # bounds the folder, and how long a change of the system's headers goes unnoticed
 
 
 def checkers_of(name: str) -> tuple[str, ...]:
@@ -99,6 +103,32 @@ def clang_tidy_commands(names: list[str], build: Path, alone: bool) -> list[list
     return [[CLANG_TIDY, *options, str(unit)] for unit in write_units(sorted(set(names) - covered), build, alone)]
 
 
+def digest_of(unit: Path, entries: list[dict[str, str]], version: str) -> str | None:
+    """Covers the unit's flags, sources and headers, wherever the repository lies. None if some of them are unknown."""
+    members = INCLUDE.findall(unit.read_text()) if unit.name.startswith("UnifiedSource") else [unit]
+    sources = [str(Path(member).relative_to(REPOSITORY)) for member in members]
+    names = [*sources, *sorted(included_by(sources))]
+    texts = [(REPOSITORY / name).read_text() for name in names]
+    flags = [entry.get("command") for entry in entries if entry["file"] == str(unit)]
+    if not flags or None in flags or not set(INCLUDE.findall("".join(texts))) <= set(names):
+        return None
+    rules = [(REPOSITORY / name).read_text() for name in (".clang-tidy", "scripts/lint.py", "scripts/lint-exempt.txt")]
+    command = str(flags).replace(str(unit), "").replace(str(REPOSITORY), "")
+    return hashlib.sha256(json.dumps([version, rules, command, names, texts]).encode()).hexdigest()
+
+
+def marks_of(commands: list[list[str]], build: Path) -> list[Path | None]:
+    """For each clang-tidy command, the file in PASSED that stands for its success."""
+    PASSED.mkdir(parents=True, exist_ok=True)
+    for mark in PASSED.iterdir():
+        if mark.stat().st_mtime < time.time() - PASSED_SECONDS_MAX:
+            mark.unlink(missing_ok=True)
+    version = subprocess.check_output([CLANG_TIDY, "--version"], text=True)
+    entries = json.loads((build / "lint/compile_commands.json").read_text())
+    digests = (digest_of(Path(command[-1]), entries, version) for command in commands)
+    return [PASSED / digest if digest else None for digest in digests]
+
+
 def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> list[list[str]]:
     if not names:
         return []
@@ -112,8 +142,10 @@ def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> lis
     return [command + names]
 
 
-def passes(command: list[str]) -> bool:
-    """Runs a checker and prints its output if it fails."""
+def passes(command: list[str], mark: Path | None) -> bool:
+    """Runs a checker, unless `mark` says that it has passed, and prints its output if it fails."""
+    if mark and mark.exists():
+        return True
     try:
         result = subprocess.run(command, cwd=REPOSITORY, capture_output=True, errors="replace", check=False)
     except FileNotFoundError:
@@ -121,6 +153,8 @@ def passes(command: list[str]) -> bool:
         return False
     if result.returncode != 0:
         print(result.stdout + result.stderr, flush=True)
+    elif mark:
+        mark.touch()
     return result.returncode == 0
 
 
@@ -130,7 +164,7 @@ def main() -> int:
     parser.add_argument("--only", choices=CHECKERS, action="append", help="run this checker; may be repeated")
     parser.add_argument("--build", type=Path, default=REPOSITORY / "build/dev", help="a build configured for clang")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="default: one per core")
-    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone")
+    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone, and anew")
     options = parser.parse_args()
     for path in options.files:
         if not path.is_file() or not path.resolve().is_relative_to(REPOSITORY):
@@ -145,8 +179,11 @@ def main() -> int:
             print(f"{options.build} has no compile commands: run cmake --preset dev")
             results = [False]
         else:
+            commands = commands_of(checker, names, options.build.resolve(), options.alone)
+            remembers = checker == "clang-tidy" and commands and not options.alone and shutil.which(CLANG_TIDY)
+            marks = marks_of(commands, options.build.resolve()) if remembers else [None] * len(commands)
             with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-                results = list(pool.map(passes, commands_of(checker, names, options.build.resolve(), options.alone)))
+                results = list(pool.map(passes, commands, marks))
         print(f"{checker}: {'passed' if all(results) else 'FAILED'} (files: {len(names)})", flush=True)
         failed |= not all(results)
     return 1 if failed else 0

@@ -1,12 +1,14 @@
 """scripts/lint.py finds a planted fault with each checker, and skips exactly the exempt files."""
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 from scripts import lint
 
@@ -26,6 +28,7 @@ class Checkers(unittest.TestCase):
     def setUp(self):
         """A small repository without git, with the real script and configuration."""
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.root / ".cache")))
         self.write("scripts/lint-exempt.txt", "scripts/lint.py\nold.py\nold.sh\nproxy/old.hpp\nproxy/old.cpp\n")
         for name in ("scripts/lint.py", ".clang-tidy", ".ruff.toml", ".mypy.ini"):
             shutil.copy(lint.REPOSITORY / name, self.root / name)
@@ -90,6 +93,36 @@ class Checkers(unittest.TestCase):
         self.assert_lint(0, "clang-tidy: passed (files: 1)")
         self.write(source, "std::string name();\n")
         self.assert_lint(1, "undeclared identifier 'std'")
+
+    def test_a_pass_is_remembered_until_a_header_a_flag_or_a_rule_changes(self):
+        source, system = self.root / "proxy/new.cpp", self.root / "build/system"
+
+        def compile_with(flag):
+            entry = {"directory": str(self.root), "file": str(source)}
+            entry["command"] = f"clang++-19 {flag} -I{self.root} -isystem {system} -c {source}"
+            self.write("build/dev/compile_commands.json", json.dumps([entry]))
+
+        compile_with("")
+        self.write(source, '#include <outside>\n#include "proxy/old.hpp"\n#ifdef BAD\nint BadName();\n#endif\n')
+        self.write("proxy/old.hpp", '#include "proxy/new.hpp"\n')
+        self.write(system / "outside", "")
+        for name, text, finding in (
+            ("proxy/new.hpp", BAD_HEADER, "proxy/new.hpp:2"),
+            (".clang-tidy", "Checks: '-*,modernize-use-trailing-return-type'\nWarningsAsErrors: '*'\n", "trailing"),
+        ):
+            self.write("proxy/new.hpp", "int one();\n")
+            self.assert_lint(0, "clang-tidy: passed", "--only", "clang-tidy")
+            self.write(name, text)
+            for _ in range(2):
+                self.assert_lint(1, finding, "--only", "clang-tidy")
+        shutil.copy(lint.REPOSITORY / ".clang-tidy", self.root)
+        compile_with("-DBAD")
+        self.assert_lint(1, "new.cpp:4", "--only", "clang-tidy")
+
+        compile_with("")
+        self.write(system / "outside", "#error only a new run sees this\n")
+        self.assert_lint(0, "clang-tidy: passed", "--only", "clang-tidy")
+        self.assert_lint(1, "only a new run", "--only", "clang-tidy", "--alone")
 
     def test_a_new_header_is_checked_behind_an_exempt_one(self):
         self.write("proxy/new.cpp", '#include "proxy/old.hpp"\n')

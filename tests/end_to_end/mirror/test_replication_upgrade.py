@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import unittest
 
 from tests.end_to_end import admin, copying, kafka, released, source_topics, topic_reader
 from tests.end_to_end.mirror_runs import MirrorRunTest
