@@ -160,10 +160,12 @@ class Cases(StatusCase):
         service = self.serve()
         self.wait(lambda: "problem" in self.report(), "a report of the denied write")
         self.assertEqual(self.metric("failover_ready"), 0)
-        self.assertIn("--operation Write", self.assess("blocked")["reasons"][0]["message"])
+        reasons = ("blocked", "incomplete_copy")  # no record has ever arrived
+        messages = {one["code"]: one["message"] for one in self.assess(*reasons)["reasons"]}
+        self.assertIn("--operation Write", messages["blocked"])
         with self.source_frozen():
             frozen_at = logs.now()
-            self.assertEqual(self.assess("source_unreachable", "blocked")["topics"][0]["lag_offsets"], 100)
+            self.assertEqual(self.assess("source_unreachable", *reasons)["topics"][0]["lag_offsets"], 100)
             service.process.terminate()
         self.assertEqual(self.report()["source_end"], 100)
         self.assertLessEqual(self.report()["timestamp"], frozen_at)
