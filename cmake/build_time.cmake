@@ -43,6 +43,8 @@ function(add_shared_headers name)
   add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
   target_link_libraries(${name} PRIVATE dev Boost::headers fmt::fmt)
   target_precompile_headers(${name} PRIVATE ${ARGN})
+  set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER
+               sh ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/remove_precompiled_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
 endfunction()
 
 set(common_includes
