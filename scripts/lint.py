@@ -142,7 +142,7 @@ def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> lis
     return [command + names]
 
 
-def passes(command: list[str], mark: Path | None) -> bool:
+def passes(command: list[str], mark: Path | None, build: Path) -> bool:
     """Runs a checker, unless `mark` says that it has passed, and prints its output if it fails."""
     if mark and mark.exists():
         return True
@@ -153,7 +153,7 @@ def passes(command: list[str], mark: Path | None) -> bool:
         return False
     if result.returncode != 0:
         print(result.stdout + result.stderr, flush=True)
-    elif mark:
+    elif mark and [mark] == marks_of([command], build):  # an edit or another run may have changed what was checked
         mark.touch()
     return result.returncode == 0
 
@@ -183,7 +183,7 @@ def main() -> int:
             remembers = checker == "clang-tidy" and commands and not options.alone and shutil.which(CLANG_TIDY)
             marks = marks_of(commands, options.build.resolve()) if remembers else [None] * len(commands)
             with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-                results = list(pool.map(passes, commands, marks))
+                results = list(pool.map(passes, commands, marks, [options.build.resolve()] * len(commands)))
         print(f"{checker}: {'passed' if all(results) else 'FAILED'} (files: {len(names)})", flush=True)
         failed |= not all(results)
     return 1 if failed else 0

@@ -124,6 +124,17 @@ class Checkers(unittest.TestCase):
         self.assert_lint(0, "clang-tidy: passed", "--only", "clang-tidy")
         self.assert_lint(1, "only a new run", "--only", "clang-tidy", "--alone")
 
+    def test_a_pass_is_not_remembered_for_a_text_that_was_replaced_during_the_run(self):
+        source, tool = self.root / "proxy/new.cpp", self.root / "build/bin/clang-tidy-22"
+        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-19 -c {source}"}
+        self.write("build/dev/compile_commands.json", json.dumps([entry]))
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{tool.parent}:{os.environ['PATH']}"))
+        for edit, exit_code, result in (("echo >proxy/new.cpp", 0, "passed"), ("", 1, "BadName")):
+            self.write(source, "int BadName();\n")
+            self.write(tool, f'#!/bin/sh\n[ "$1" != --version ] || exit 0\n{edit}\n! grep BadName proxy/new.cpp\n')
+            tool.chmod(0o755)
+            self.assert_lint(exit_code, result, "--only", "clang-tidy")
+
     def test_a_new_header_is_checked_behind_an_exempt_one(self):
         self.write("proxy/new.cpp", '#include "proxy/old.hpp"\n')
         self.write("proxy/old.hpp", '#include "proxy/new.hpp"\n')
