@@ -7,6 +7,7 @@ from tests.end_to_end import admin, kafka
 from tests.end_to_end.switch import client
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.deployment import Deployment
+from tests.end_to_end.versions import IS_LONG
 
 _TOPIC_RESOURCE, _OWN_SETTING = 2, 1  # in DescribeConfigs
 PROTOCOLS = ("classic", "consumer")
@@ -62,6 +63,7 @@ class AfterASwitch(unittest.TestCase):
 
     def test_kafkajs_commits_each_transaction_once(self):
         if not self.kafkajs:
+            self.assertFalse(IS_LONG, "kafkajs cannot be installed, and only CI may do without it")
             self.skipTest("kafkajs cannot be installed")
         self.kafkajs.wait_for_more("acknowledged", 5)
         self.kafkajs.stop()
