@@ -39,7 +39,8 @@ class Limits(sites.SitesCase):
         self.assertEqual(merge.codes(), {"topics_differ"})
         self.assertEqual(HUB.delete_records("intended", 90), 0)
         last_line = merge.verify().splitlines()[-1]
-        self.assertIn("90 records that the source still has and the destination has deleted", last_line)
+        expected = "not judged: 90 records that the source still has and the destination's retention may have deleted"
+        self.assertIn(expected, last_line)
 
     def test_retention_bytes_is_the_sum_of_the_sources_however_often_they_run(self):
         create(EU, "sized", ["eu"], {"retention.bytes": 4_000_000})
