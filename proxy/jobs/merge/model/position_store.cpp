@@ -225,7 +225,8 @@ std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id) 
 
 std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id, const std::string& destination) const {
   std::vector<PositionKey> topics;
-  for (auto& name : names_below(destination + ":" + source_id)) topics.push_back({destination, source_id, {name, 0}});
+  const auto parent = fmt::format("{}:{}", destination, source_id);
+  for (const auto& name : names_below(parent)) topics.push_back({destination, source_id, {name, 0}});
   return topics;
 }
 
