@@ -91,6 +91,13 @@ class Relay:
             for connection in self._connections:
                 connection.is_cut = True
 
+    def wait_disconnected(self):
+        """After `cut`, each connection can still pass on one more read. This returns when none can."""
+        with self._lock:
+            connections = [one for one in self._connections if one.is_cut]
+        for connection in connections:
+            connection.join()
+
     def hold(self, seconds):
         """Requests from now on arrive so much later, on connections that their clients have lost meanwhile."""
         with self._lock:

@@ -63,6 +63,7 @@ class Problems(sites.SitesCase):
             service.wait_for_status("eu", records=5, lag_known=True, lag_offsets=0)
             with mock.patch.object(relay, "target", refusing.getsockname()):
                 relay.cut()
+                relay.wait_disconnected()  # records that slipped through would count as recognized, not as copied
                 write(EU, "stalled", numbered("during", 5))
                 wait_for_finding(service, "stalled")
                 self.assertEqual(service.metrics()["mirrorpid_merge_problem"], 1)
