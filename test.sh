@@ -5,7 +5,7 @@
 #   ./test.sh --rest   what CI runs after that: clang-tidy, the simulations' other seeds, more tests on real Kafka,
 #                      and the proxy between scripted peers under the address sanitizer
 #   ./test.sh --all [PART...]
-#                      both, and what takes longer, or only the named parts. tests/README.md describes them.
+#                      all of that, and what takes longer, or only the named parts (see tests/README.md).
 #                      FIRST_SEED (by default from the time) and SIMULATION_SECONDS (1200) steer each simulation, and
 #                      FUZZ_SECONDS (120) each fuzz target
 #   ./test.sh --module FILE...
@@ -39,10 +39,12 @@ case $#,${1:-} in
     ;;
   *,--module)
     parts=(module) modules=("${@:2}")
+    modules=("${modules[@]#./}")
     [ $# -gt 1 ] || usage "--module needs a file, such as tests/end_to_end/test_jobs.py"
     for module in "${modules[@]}"; do
-      [[ $module == tests/end_to_end/*test_*.py && -f $module ]] ||
-        usage "'$module' is no module of tests/end_to_end. Give its path from the top of the repository"
+      [ -f "$module" ] || usage "there is no file '$module'. Give a path such as tests/end_to_end/test_jobs.py"
+      [[ $module == tests/end_to_end/*test_*.py ]] ||
+        usage "'$module' is not a test module below tests/end_to_end/. Run other tests with python3 -m unittest"
     done
     ;;
   1,-h | 1,--help) usage ;;

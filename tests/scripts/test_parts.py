@@ -36,6 +36,11 @@ class Parts(unittest.TestCase):
         self.assertEqual(others, [END_TO_END / "mirror/cutover/upgrades.py"])  # the scenarios of test_cutover_upgrade
 
     def test_a_wrong_module_is_named_before_anything_is_installed(self):
-        for name in ("tests/end_to_end/test_none.py", "tests/end_to_end/kafka.py", "test_jobs"):
-            code, text = usage("--module", "tests/end_to_end/test_jobs.py", name)
-            self.assertEqual((code, f"'{name}' is no module" in text), (2, True), text)
+        for name, message in (
+            ("tests/end_to_end/test_none.py", "there is no file '{}'"),
+            ("tests.end_to_end.test_jobs", "there is no file '{}'"),
+            ("tests/end_to_end/kafka.py", "'{}' is not a test module"),
+            ("tests/proxy/test_relay.py", "'{}' is not a test module"),
+        ):
+            code, text = usage("--module", "./tests/end_to_end/test_jobs.py", name)
+            self.assertEqual((code, message.format(name) in text), (2, True), text)
