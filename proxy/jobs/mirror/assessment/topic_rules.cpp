@@ -142,11 +142,19 @@ class TopicRules {
            std::ranges::none_of(existing, &PartitionFacts::overlaps);
   }
 
-  bool lacks_first_records() const {
-    return std::ranges::any_of(topic_.partitions, [this, index = 0](const PartitionFacts& one) mutable {
-      return lacks_first_copy(*record_, index++, one.destination_end.value_or(INT64_MAX),
-                              one.source_end.value_or(INT64_MAX));
-    });
+  // Records that applications have written after the cutover do not count.
+  std::int64_t copied_end(std::size_t index) const {
+    const auto& cutover = record_->cutover.offsets;
+    if (record_->is_promoted() && index < cutover.size() && cutover[index] >= 0) return cutover[index];
+    return topic_.partitions[index].destination_end.value_or(INT64_MAX);
+  }
+
+  void assess_first_records() {
+    for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
+      if (lacks_first_copy(*record_, static_cast<std::int32_t>(i), copied_end(i),
+                           topic_.partitions[i].source_end.value_or(INT64_MAX)))
+        return add(Kind::incomplete, "its first copy is not finished, so it lacks more than the latest records",
+                   facts_.uses_source() ? "" : "Only the source has them.");
   }
 
   bool is_listed_as_outgrown() const {
@@ -170,6 +178,8 @@ class TopicRules {
     if (record_->is_released && record_->state == State::promoted)
       return add(Kind::released, "it was released, and a mirror copies it again only after it is deleted",
                  Remedy::exclude_released);
+    // The run that promoted the topic may have ended before it could fail for the missing records.
+    if (facts_.request.purpose == Purpose::failover) assess_first_records();
     if (record_->state == State::committed)
       add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
           Remedy::finish_commit);
@@ -226,9 +236,8 @@ class TopicRules {
           unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
                                             "acks=all means one replica"
                                           : ""));
-    else if (lacks_first_records())
-      add(Kind::incomplete, "its first copy is not finished, so it lacks more than the latest records",
-          facts_.uses_source() ? "" : "Only the source has them.");
+    else
+      assess_first_records();
     if (record_->is_end_unconfirmed || (is_backfill(record_->state) && !facts_.uses_source()))
       add(Kind::unconfirmed_end,
           "no mirror has compared the copy with its source since a backfill, so its last records may be at wrong "

@@ -107,6 +107,7 @@ class Failover final : public Operation {
       if (advises_consumers()) report_rewinds();
     });
     co_await activate(context_.run, destination_, records_, claim, pending_, applications);
+    report_incomplete_copies();
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
     if (report_.findings.has(type_of(assessment::Kind::source_responds)))
@@ -143,6 +144,20 @@ class Failover final : public Operation {
                    "__mirrorpid_progress cannot be read, so group offsets may have overtaken records since the plan");
     for (const auto findings = assess(facts_); const auto& finding : findings.all())
       if (assessment::is_about_skipped_input(finding)) report_.findings.add(finding);
+  }
+
+  // The plan cannot tell where a copy ends if a partition is offline or has records of applications. Its cutover can.
+  void report_incomplete_copies() {
+    using enum assessment::Kind;
+    for (auto& topic : facts_.topics)
+      if (auto record = current_record(records_, topic.topic)) topic.destination.record = std::move(record);
+    for (auto& finding : assess(facts_).with(Severity::warning)) {
+      if (!finding.is(type_of(incomplete))) continue;
+      for (const auto& planned : report_.findings.all())
+        if (planned.is(type_of(incomplete)) || planned.is(type_of(first_copy)))
+          for (const auto& topic : planned.subjects) finding.subjects.erase(topic);
+      if (!finding.subjects.empty()) report_.findings.add(std::move(finding));
+    }
   }
 
   Async<> reread_gaps() {

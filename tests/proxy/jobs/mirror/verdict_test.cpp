@@ -54,6 +54,30 @@ TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fail
   CHECK(state(b, "orders") == State::promoted);
 }
 
+TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it comes to its end") {
+  create_orders();
+  const bool is_finished = GENERATE(false, true);
+  if (!is_finished)
+    REQUIRE(a.produce_in_transaction("User:admin", "pay", orders, {{clock.timestamp(), "key", "value"}}));
+  fill(a, orders, 10);
+  copy_once(forth);
+  a.stop();
+  const int code = is_finished ? 0 : 1;
+  SECTION("the first run is killed") {
+    interrupt(Verb::failover, forth, [&] { return state(b, "orders") == State::committed; });
+  }
+  SECTION("it is repeated after applications have written") {
+    expect(code, Verb::failover, forth);
+    fill(b, orders, 100);
+  }
+  SECTION("applications have written before the first run") {
+    fill(b, orders, 100);
+  }
+  const auto output = expect(code, Verb::failover, forth);
+  CHECK((output.find("first copy is not finished") == std::string::npos) == is_finished);
+  CHECK(state(b, "orders") == State::promoted);
+}
+
 TEST_CASE_METHOD(Pair, "an upgraded first copy that waits for a transaction is not Ready") {
   a.create_topic("orders", 1, 1);
   REQUIRE(a.produce_in_transaction("User:admin", "pay", orders, {{clock.timestamp(), "key", "value"}}));
