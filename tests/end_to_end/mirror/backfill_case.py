@@ -30,6 +30,15 @@ class Backfill:
         self.assertEqual(code, 0, output)
         return output
 
+    def fail_over_incomplete(self, topic, finding):
+        """The failover must promote the topic, and then fail for the records that it lacks."""
+        code, output = copying.run("failover", self.source, self.destination, topic, "--yes")
+        self.assertEqual(code, 1, output)
+        self.assertIn(f"[{finding}] {topic}:", output)
+        self.assertIn("the topics have failed over, but more than the latest records is missing", output)
+        self.assertEqual(compacted_topics.topic_record(self.destination, topic)["state"], "promoted")
+        return output
+
     def replicas(self, topic):
         return {row["partition_index"]: row["replica_nodes"] for row in self.destination.metadata(topic)["partitions"]}
 

@@ -4,7 +4,7 @@ import json
 import unittest
 
 from tests.end_to_end import admin, copying, kafka
-from tests.end_to_end.mirror import compacted_topics, histories
+from tests.end_to_end.mirror import histories
 from tests.end_to_end.mirror.backfill_case import TIMEOUT, Backfill
 from tests.support.process import temporary_directory, wait_until
 
@@ -31,9 +31,10 @@ class WholeBackfill(Backfill):
 
     def test_a_failover_restores_the_assignment(self):
         assignment = self.interrupt_backfill("failed-over")
-        self.succeed("failover", "failed-over", "--yes")
+        self.fail_over_incomplete("failed-over", "seeding")
         self.assertTrue(histories.is_restored(self.destination, "failed-over", "promoted"))
         self.assertEqual(self.replicas("failed-over"), assignment)
+        self.fail_over_incomplete("failed-over", "incomplete_copy")
 
 
 class BackfillOnKafka36(WholeBackfill, unittest.TestCase):
@@ -83,8 +84,7 @@ class BrokerFailures(Backfill, unittest.TestCase):
         self.assertEqual((code, "--election-type unclean" in output), (1, True), output)
         election = {"election_type": 1, "topic_partitions": [{"topic": "lost", "partitions": [0, 1]}]}
         admin.call(self.destination, "ElectLeaders", 1, election)
-        self.succeed("failover", "lost", "--yes")
-        self.assertEqual(compacted_topics.topic_record(self.destination, "lost")["state"], "promoted")
+        self.fail_over_incomplete("lost", "incomplete_copy")
 
 
 class FollowerDown(Backfill, unittest.TestCase):
@@ -96,7 +96,7 @@ class FollowerDown(Backfill, unittest.TestCase):
         (idle,) = sorted(set(self.destination.nodes) - set(self.destination.leaders("short").values()))[-1:]
         self.destination.stop(idle)
         self.addCleanup(self.destination.start, idle)
-        self.assertIn("may be at wrong offsets", self.succeed("failover", "short", "--yes"))
+        self.assertIn("may be at wrong offsets", self.fail_over_incomplete("short", "seeding"))
         (topic,) = admin.call(self.destination, "Metadata", 11, {"topics": [{"name": "short"}]})["topics"]
         self.assertEqual([len(row["isr_nodes"]) for row in topic["partitions"]], [2, 2])
         self.assertEqual(admin.configs(self.destination, "short")["min.insync.replicas"], "2")
