@@ -142,10 +142,12 @@ class TopicRules {
            std::ranges::none_of(existing, &PartitionFacts::overlaps);
   }
 
-  // Records that applications have written after the cutover do not count.
+  // Records that applications have written after the cutover do not count. An adopted copy can hold older records of
+  // applications, which put its cutover too early.
   std::int64_t copied_end(std::size_t index) const {
     const auto& cutover = record_->cutover.offsets;
-    if (record_->is_promoted() && index < cutover.size() && cutover[index] >= 0) return cutover[index];
+    if (record_->is_promoted() && !record_->is_adopted && index < cutover.size() && cutover[index] >= 0)
+      return cutover[index];
     return topic_.partitions[index].destination_end.value_or(INT64_MAX);
   }
 

@@ -78,6 +78,25 @@ TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it
   CHECK(state(b, "orders") == State::promoted);
 }
 
+TEST_CASE_METHOD(Pair, "a former source that is the whole copy of a third cluster fails over with success") {
+  create_orders();
+  auto& c = add(named("c"));
+  const auto move_along = [&](const Route& path) {
+    REQUIRE(copy_once(path) == 0);
+    expect(0, Verb::promote, path);
+  };
+  move_along(forth);
+  fill(b, orders, 10);
+  expect(0, Verb::reverse, back);
+  move_along(back);
+  expect(0, Verb::reverse, forth);
+  move_along(route(a, c));
+  REQUIRE(copy_once(route(c, b)) == 0);
+  REQUIRE(record(b, "orders").value().is_adopted);
+  c.stop();
+  for (int repetition = 0; repetition < 2; ++repetition) expect(0, Verb::failover, route(c, b));
+}
+
 TEST_CASE_METHOD(Pair, "an upgraded first copy that waits for a transaction is not Ready") {
   a.create_topic("orders", 1, 1);
   REQUIRE(a.produce_in_transaction("User:admin", "pay", orders, {{clock.timestamp(), "key", "value"}}));
