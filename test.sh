@@ -133,6 +133,9 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/mirror/test_{mirror_healthy,topic_list}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,positions,streams}.py)
+# Their clients write at a fixed rate. Beside other modules, they build a backlog, and outlast the clients' timeouts.
+exclusive_modules=(tests/end_to_end/merge/test_merge_kills.py tests/end_to_end/mirror/test_copying_faults.py
+  tests/end_to_end/switch/test_switch_{fleets,kills,logins,order,secured}.py)
 
 # The tests of the other folders run simulations, which take too long with sanitizers. The part `sanitizers` has them.
 sanitized_in_ci=(codec mapping config corpus base kafka checks state relay steps jobs app)
@@ -245,7 +248,13 @@ kafka_part_of() {
 long_tests() {  # MODULE...
   build build-release release mirrorpid kafka_client librdkafka_job contract_tests
   [[ $* != *_upgrade.py* ]] || step build-earlier-releases build 21600 python3 -m tests.end_to_end.released
-  MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md" python_tests "$part" 10800 $program 3 "$@"
+  local -x MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE=$PWD/$logs/clients.md
+  local module together=() alone=()
+  for module; do
+    if [[ " ${exclusive_modules[*]} " == *" $module "* ]]; then alone+=("$module"); else together+=("$module"); fi
+  done
+  [ ${#together[@]} = 0 ] || python_tests "$part" 10800 $program 3 "${together[@]}"
+  [ ${#alone[@]} = 0 ] || python_tests "$part-alone" 10800 $program 1 "${alone[@]}"
 }
 
 part_on_kafka() {
