@@ -31,6 +31,13 @@ V0_7 = Release("d9f03efe1a48893a714103d50f27c3de0847bcb8", "MIRRORPID_RELEASED_0
 V0_8 = Release("ccf4a0fb2a88a35ba3e2b6ae80e07b6109ee1968", "MIRRORPID_RELEASED_0_8")
 RELEASES = (V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8)
 
+_BUILD_OPTIONS = (
+    # The tests need a release's behaviour and not its speed, so they take the quickest build: clang, unoptimised.
+    "-DCMAKE_CXX_COMPILER=clang++-19",
+    "-DCMAKE_BUILD_TYPE=None",
+    "-DWARNINGS_ARE_ERRORS=OFF",  # newer compilers may warn about code that can no longer be changed
+)
+
 
 def program(release=V0_1):
     """The path of the program; SkipTest where the history does not have its commit."""
@@ -59,10 +66,10 @@ def _build(release):
     try:
         subprocess.check_call(["git", "archive", "--output", tree / "source.tar", release.commit], cwd=REPOSITORY)
         subprocess.check_call(["tar", "-xf", "source.tar"], cwd=tree)
-        # Newer compilers may warn about code that can no longer be changed.
-        subprocess.check_call(["cmake", "--preset", "demo", "-DWARNINGS_ARE_ERRORS=OFF"], cwd=tree)
+        subprocess.check_call(["cmake", "--preset", "demo", *_BUILD_OPTIONS], cwd=tree)
         jobs = subprocess.check_output(["scripts/jobs.sh"], cwd=tree, text=True).strip()
-        subprocess.check_call(["cmake", "--build", "--preset", "demo", "--parallel", jobs], cwd=tree)
+        environment = {**os.environ, "CCACHE_DISABLE": "1"}  # only the program is needed again
+        subprocess.check_call(["cmake", "--build", "--preset", "demo", "--parallel", jobs], cwd=tree, env=environment)
         (tree / "build/release/mirrorpid").replace(_cached(release))
     finally:
         shutil.rmtree(tree, ignore_errors=True)
