@@ -133,10 +133,10 @@ class Installed(unittest.TestCase):
             self.skipTest("this source tree is not a git checkout")
         clone, prefix = self.directory / "clone", self.directory / "prefix"
         run("git", "clone", mirrorpid.REPOSITORY.as_uri(), clone)
-        # Unoptimised, to save time: the other tests cover the packages' build.
-        run("cmake", "-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None", cwd=clone)
-        run("cmake", "--build", "build", "--parallel", run(clone / "scripts/jobs.sh").strip(), cwd=clone)
-        run("cmake", "--install", "build", "--prefix", prefix, cwd=clone)
+        # The option gives the manual's commands the flags of the presets, so that ccache has every object file.
+        run("cmake", "-B", "build/local", "-G", "Ninja", "-DWARNINGS_ARE_ERRORS=ON", cwd=clone)
+        run("cmake", "--build", "build/local", "--parallel", run(clone / "scripts/jobs.sh").strip(), cwd=clone)
+        run("cmake", "--install", "build/local", "--prefix", prefix, cwd=clone)
         shutil.rmtree(clone)
         self.assert_works(prefix, "from-clone")
 
