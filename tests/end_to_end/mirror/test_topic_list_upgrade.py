@@ -11,8 +11,7 @@ from tests.support.process import wait_until
 class Upgrade(TopicListCase):
     def test_a_list_of_0_7_continues_beside_a_new_instance(self):
         self.share_a_list_and_rewind("mixed", released.program(released.V0_7))
-        # 0.7 stores no offsets if the mirror of an earlier test has left an overtaken topic.
-        self.assertIn(self.synced("mixed"), (0, 10))
+        self.assertEqual(self.synced("mixed"), 10)
 
     def test_a_list_of_0_8_continues_beside_a_new_instance(self):
         self.share_a_list_and_rewind("shared", released.program(released.V0_8))
