@@ -111,6 +111,12 @@ class Faults(unittest.TestCase):
                 segments = [os.path.basename(path) for path in self.destination.segments(topic, partition, node)]
                 lines.append(f"{topic}-{partition} on node {node}: {segments}")
             lines += sorted(line for line in log if topic in line)[-30:]
+        for topic in BACKFILLED.values():
+            if not histories.is_restored(self.destination, topic):
+                lines.append(f"{topic}: {compacted_topics.topic_record(self.destination, topic)}")
+                lines.append(f"min.insync.replicas={admin.configs(self.destination, topic)['min.insync.replicas']}")
+                lines += map(str, self.destination.metadata(topic)["partitions"])
+                lines += sorted(line for line in log if topic in line and "Z debug " not in line)[-30:]
         return "\n".join(lines)
 
     # ---- What happens
