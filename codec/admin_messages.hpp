@@ -138,4 +138,24 @@ inline constexpr Field response_fields[] = {
 inline constexpr Message response{"AlterPartitionReassignmentsResponse", {0, 0}, 0, response_fields};
 }  // namespace alter_partition_reassignments
 
+namespace list_partition_reassignments {  // 46
+inline constexpr Field partition_fields[] = {
+    {"PartitionIndex", Type::int32},
+    {"Replicas", Type::scalars, {}, Role::none, int32_element},
+    {"AddingReplicas", Type::scalars, {}, Role::none, int32_element},
+    {"RemovingReplicas", Type::scalars, {}, Role::none, int32_element},
+};
+inline constexpr Field topic_fields[] = {
+    {"Name", Type::string},
+    {"Partitions", Type::structs, {}, Role::none, partition_fields},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+    {"Topics", Type::structs, {}, Role::none, topic_fields},
+};
+inline constexpr Message response{"ListPartitionReassignmentsResponse", {0, 0}, 0, response_fields};
+}  // namespace list_partition_reassignments
+
 }  // namespace codec

@@ -6,7 +6,7 @@ import unittest
 from tests.end_to_end import admin, copying, kafka
 from tests.end_to_end.mirror import histories
 from tests.end_to_end.mirror.backfill_case import TIMEOUT, Backfill
-from tests.support.process import temporary_directory, wait_until
+from tests.support.process import wait_until
 
 
 class WholeBackfill(Backfill):
@@ -58,11 +58,7 @@ class BrokerFailures(Backfill, unittest.TestCase):
         cls.destination.add(4)
 
     def reassign(self, topic, nodes):
-        plan = temporary_directory("mirror-") / "plan.json"
-        partitions = [{"topic": topic, "partition": index, "replicas": nodes} for index in (0, 1)]
-        plan.write_text(json.dumps({"version": 1, "partitions": partitions}))
-        options = ("--bootstrap-server", self.destination.bootstrap[0], "--execute", "--reassignment-json-file", plan)
-        self.destination.tool("ReassignPartitionsCommand", *options)
+        admin.reassign(self.destination, topic, {0: nodes, 1: nodes})
         wait_until(lambda: list(self.replicas(topic).values()) == [nodes] * 2, TIMEOUT, "the reassignment")
 
     def test_a_retired_broker_is_not_assigned_again(self):
@@ -74,6 +70,29 @@ class BrokerFailures(Backfill, unittest.TestCase):
         self.assertTrue(histories.is_restored(self.destination, "moved"))
         self.assertTrue(all(4 in nodes and 5 not in nodes for nodes in self.replicas("moved").values()))
         self.succeed("verify", "moved")
+
+    def test_a_removal_of_the_followers_that_waits_for_a_stopped_broker_is_cancelled(self):
+        """The test repeats the backfill's reassignment, as if that had arrived just after its leader was stopped."""
+        assignment = self.interrupt_backfill("waiting")
+        admin.reassign(self.destination, "waiting", assignment)
+        wait_until(lambda: histories.in_sync_counts(self.destination, "waiting") == [3, 3], TIMEOUT, "the followers")
+        stopped = max(assignment[0][1:])
+        self.destination.stop(stopped)
+        try:
+            admin.reassign(self.destination, "waiting", {0: [stopped]})
+            wait_until(lambda: self.replicas("waiting")[0][0] == stopped, TIMEOUT, "the reassignment to begin")
+            mirror = copying.Mirror(self.source, self.destination, "waiting", "--rate", "100KiB")
+            self.addCleanup(mirror.kill)
+            wait_until(lambda: "topic=waiting phase=done" in mirror.log(), TIMEOUT, "the end of the backfill")
+        finally:
+            self.destination.start(stopped)
+
+        def in_sync():
+            rows = self.destination.metadata("waiting")["partitions"]
+            return next(row["isr_nodes"] for row in rows if row["partition_index"] == 0)
+
+        wait_until(lambda: stopped in in_sync(), TIMEOUT, "the broker to catch up")
+        self.assertCountEqual(self.replicas("waiting")[0], assignment[0])
 
     def test_the_remedy_for_a_lost_only_replica_works(self):
         self.interrupt_backfill("lost")

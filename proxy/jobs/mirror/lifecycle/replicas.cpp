@@ -139,8 +139,9 @@ Async<std::string> restore_replicas(kafka::Client& client, std::string topic, To
   std::map<std::int32_t, Async<Nodes>> pending;
   for (const auto& [partition, nodes] : replicas.assignment) {
     const auto& present = metadata.replicas[index_in(metadata, partition)];
-    // The same replicas may be from before they were removed. Enough others are the operator's choice.
-    if (present.size() < nodes.size() || present == nodes)
+    // The same replicas may be from before they were removed, or their removal may be waiting for a leader that has
+    // stopped, and then they have another order. Enough other replicas are the operator's choice.
+    if (present.size() < nodes.size() || std::ranges::is_permutation(present, nodes))
       pending[partition] =
           reassign_back(client, {topic, partition}, placement_after_backfill(present, nodes, running, partition),
                         present, running, guard);

@@ -153,7 +153,7 @@ struct IncrementalAlterConfigs : ControllerApi<Nothing> {
 };
 
 struct Reassignment {
-  std::vector<std::int32_t> replicas;
+  std::vector<std::int32_t> replicas;  // none: cancel the reassignment in progress
   SendGuard guard;
 };
 
@@ -164,7 +164,7 @@ struct AlterPartitionReassignments : Api<Lane::admin, TopicPartition, Reassignme
   static void write(Writer& body, Version, const Items& items) {
     body.integer(controller_timeout_ms);
     write_topics(body, items, [&](const Item& item) {
-      body.array(item.replicas.size());
+      item.replicas.empty() ? body.null_array() : body.array(item.replicas.size());
       for (const auto node : item.replicas) body.integer(node);
       body.no_tags();
     });
@@ -176,6 +176,26 @@ struct AlterPartitionReassignments : Api<Lane::admin, TopicPartition, Reassignme
     read_topics(response["Responses"], [&](TopicPartition partition, const MessageValue& fields) {
       results.emplace(std::move(partition), result(fields));
     });
+    return results;
+  }
+};
+
+// True for a partition whose reassignment in progress only removes replicas.
+struct ListPartitionReassignments : Api<Lane::admin, TopicPartition, Nothing, bool> {
+  static constexpr Call call{"ListPartitionReassignments", {0, 0}, &codec::list_partition_reassignments::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.integer(controller_timeout_ms);
+    write_topics(body, items, [](Nothing) {});
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    Results results;
+    read_topics(response["Topics"], [&](TopicPartition partition, const MessageValue& fields) {
+      results.emplace(std::move(partition),
+                      fields["AddingReplicas"].elements.empty() && !fields["RemovingReplicas"].elements.empty());
+    });
+    for (const auto& item : items) results.try_emplace(item.first, result(response, false));
     return results;
   }
 };
@@ -241,9 +261,23 @@ Async<bool> WireBroker::create_partitions(const std::string& topic, std::int32_t
   return submit<CreatePartitions>(topic, {{total}, {}, AdminMode::apply, std::move(guard)});
 }
 
+// A KRaft controller continues an earlier removal of replicas if the new assignment itself removes none, and reports
+// success. So that removal is cancelled first.
 Async<Nothing> WireBroker::reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
                                     SendGuard guard) {
-  return submit<AlterPartitionReassignments>(partition, {std::move(replicas), std::move(guard)});
+  TopicPartition key = partition;  // the caller's may not outlive the first request
+  bool is_removing = false;
+  try {
+    if (replicas.size() > 1) is_removing = co_await submit<ListPartitionReassignments>(key, Nothing());
+  } catch (const Error& error) {
+    if (error.is_retriable()) throw;  // a cluster that refuses the list must still get its replicas
+  }
+  if (is_removing) {
+    auto cancelling = submit<AlterPartitionReassignments>(key, {{}, guard});
+    co_await cancelling;
+  }
+  auto assigning = submit<AlterPartitionReassignments>(std::move(key), {std::move(replicas), std::move(guard)});
+  co_return co_await assigning;
 }
 
 Async<Nothing> WireBroker::alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
