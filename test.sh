@@ -19,10 +19,13 @@ kafka_parts=(kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,swi
 all_parts=(default rest simulations planted-bugs sanitizers threads "${kafka_parts[@]}" installation deployment
   compilers fuzz)
 
-usage() {
+print_help() {
   sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' test.sh
   echo "The parts: ${all_parts[*]}" | fold -s -w 118
-  [ -z "${1:-}" ] || echo "test.sh: $1"
+}
+usage() {  # ERROR
+  print_help
+  echo "test.sh: $1"
   exit 2
 } >&2
 
@@ -47,7 +50,7 @@ case $#,${1:-} in
         usage "'$module' is not a test module below tests/end_to_end/. Run other tests with python3 -m unittest"
     done
     ;;
-  1,-h | 1,--help) usage ;;
+  1,-h | 1,--help) print_help && exit ;;
   *) usage "unknown arguments '$*'. Parts follow --all" ;;
 esac
 : "${FIRST_SEED:=$((EPOCHSECONDS * 1000))}" "${SIMULATION_SECONDS:=1200}" "${FUZZ_SECONDS:=120}"

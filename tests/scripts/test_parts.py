@@ -15,7 +15,7 @@ def usage(*arguments):
 
 
 def parts():
-    return usage("--help")[1].partition("The parts: ")[2].split()
+    return subprocess.check_output([REPOSITORY / "test.sh", "--help"], text=True, timeout=60).partition("The parts: ")[2].split()
 
 
 def table_with(header, page):
