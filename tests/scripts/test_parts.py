@@ -15,7 +15,8 @@ def usage(*arguments):
 
 
 def parts():
-    return subprocess.check_output([REPOSITORY / "test.sh", "--help"], text=True, timeout=60).partition("The parts: ")[2].split()
+    text = subprocess.check_output([REPOSITORY / "test.sh", "--help"], text=True, timeout=60)
+    return text.partition("The parts: ")[2].split()
 
 
 def table_with(header, page):
