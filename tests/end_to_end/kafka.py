@@ -347,7 +347,9 @@ class Cluster:
         for node in self.nodes:
             wait_until(lambda: self.metadata(topic, node)["topic_id"] != before, _READY_TIMEOUT, f"{topic} to be gone")
 
-    def metadata(self, topic, node=1):
+    def metadata(self, topic, node=None):
+        """By default from the first running node, because Kafka's placement can decide which node a test stops."""
+        node = node or next(filter(self.is_running, self.nodes), self.nodes[0])
         with self.connect(node) as connection:
             return connection.call("Metadata", 11, {"topics": [{"name": topic}]})["topics"][0]
 
