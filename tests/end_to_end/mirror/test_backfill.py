@@ -118,7 +118,9 @@ class FollowerDown(Backfill, unittest.TestCase):
         self.assertIn("may be at wrong offsets", self.fail_over_incomplete("short", "seeding"))
         (topic,) = admin.call(self.destination, "Metadata", 11, {"topics": [{"name": "short"}]})["topics"]
         self.assertEqual([len(row["isr_nodes"]) for row in topic["partitions"]], [2, 2])
-        self.assertEqual(admin.configs(self.destination, "short")["min.insync.replicas"], "2")
+        # A broker can learn of the change after the failover has exited. No mirror runs that could make it instead.
+        setting = "min.insync.replicas"
+        wait_until(lambda: admin.configs(self.destination, "short")[setting] == "2", TIMEOUT, f"{setting}=2")
 
 
 class ThreeSites(unittest.TestCase):
