@@ -114,6 +114,7 @@ TEST_CASE("a topic that is recreated while it holds offsets lets them go once it
 }
 
 TEST_CASE_METHOD(Billing, "a group whose first offset is held back gets none, is named, and fails --once") {
+  REQUIRE(copy_once(forth) == 0);  // an unfinished first copy would fail the failover as well
   hold();
   CHECK(copy_once(forth) == 1);
   CHECK(has_logged("no offset at the destination: billing"));
