@@ -40,7 +40,7 @@ def _checked(api: str, response: Message) -> Message:
 
 
 def _send(cluster: Cluster, api: str, version: int, request: Message, node: int | None = None) -> Message:
-    with cluster.connect(next(filter(cluster.is_running, cluster.nodes)) if node is None else node) as connection:
+    with cluster.connect(cluster.running_node() if node is None else node) as connection:
         return connection.call(api, version, request)
 
 

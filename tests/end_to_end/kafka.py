@@ -195,6 +195,10 @@ class Cluster:
     def is_running(self, node):
         return self._processes[node].exit_code is None
 
+    def running_node(self):
+        """The first one, for requests that any node can answer. If none runs, connecting to this one fails."""
+        return next(filter(self.is_running, self.nodes), self.nodes[0])
+
     def kill(self, node):
         """SIGKILL, as a machine that loses power."""
         self._processes[node].kill()
@@ -349,8 +353,7 @@ class Cluster:
 
     def metadata(self, topic, node=None):
         """By default from the first running node, because Kafka's placement can decide which node a test stops."""
-        node = node or next(filter(self.is_running, self.nodes), self.nodes[0])
-        with self.connect(node) as connection:
+        with self.connect(node or self.running_node()) as connection:
             return connection.call("Metadata", 11, {"topics": [{"name": topic}]})["topics"][0]
 
     def leaders(self, topic):

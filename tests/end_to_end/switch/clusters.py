@@ -25,7 +25,7 @@ class _Cluster(kafka.Cluster):
 
     def connect(self, node=1, timeout=60.0):
         if node not in self.nodes or not self.is_running(node):
-            node = next(filter(self.is_running, self.nodes), self.nodes[0])
+            node = self.running_node()
         return super().connect(node, timeout)
 
     def settings(self):
