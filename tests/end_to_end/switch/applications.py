@@ -29,6 +29,9 @@ COUNTERS = ("streams", "newstreams")
 _HERE = pathlib.Path(__file__).parent
 _PROGRESS = ("acknowledged", "committed", "transformed", "counted")
 _LINE = re.compile(r"(?m)^(\d{13}) (\w+) (\S+) ?(.*)\n")
+# For each Fetch with read_committed, a broker reads all aborted transactions of the segment, with one system call
+# each. After 40 minutes in one segment, that took a whole core.
+_SHORT_SEGMENTS = {"segment.ms": 30_000}
 
 Event = collections.namedtuple("Event", "time kind details")
 
@@ -96,7 +99,7 @@ class Applications:
 
     def start(self, cluster, name, program, roles):
         for topic in ("in", *(role for role in roles if role in ("transform", *COUNTERS))):
-            cluster.create_topic(f"{name}-{topic}", 2, replication_factor=min(len(cluster.nodes), 3))
+            cluster.create_topic(f"{name}-{topic}", 2, _SHORT_SEGMENTS, replication_factor=min(len(cluster.nodes), 3))
         admin.committed(cluster, "none", "none")  # loads the coordinator: librdkafka's committed() fails until then
         self._roles[name] = roles
         self._processes[name] = Process([*program, self.directory, name, *roles], self.directory / f"{name}.log")
