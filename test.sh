@@ -228,6 +228,7 @@ part_threads() {
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy
   build_program
+  local -x KAFKA_CLIENT=$PWD/build/release/tests/end_to_end/kafka_client  # only the program is under test
   python_tests hub-tsan 3600 build/tsan/mirrorpid 1 tests/end_to_end/merge/test_merge_hub.py
 }
 
