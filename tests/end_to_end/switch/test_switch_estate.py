@@ -11,9 +11,11 @@ from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.deployment import NODES, TIMEOUT, findings
 from tests.end_to_end.versions import long_only
+from tests.support import kafka_batch, kafka_wire
 from tests.support.authority import Authority
 
 FAIL_OVER = ("--failover", "--accept-data-loss", "--yes")
+INVALID_RECORD = 87
 
 
 class LoginCluster(DefaultCluster, secured.SecuredCluster):
@@ -163,9 +165,22 @@ class Weeks(EstateCase):
         self.assertEqual([one["subjects"] for one in findings(report, "obsolete")], [["deleted", "recreated"]])
         subscriber = self.subscriber("^[a-z].*")
         self.assertEqual(subscriber.details("assigned"), ["orders"])
+        data = [{"name": "recreated", "partition_data": [{"index": 0, "records": kafka_batch.build([(None, b"x")])}]}]
+        with self.deployment.connect(1) as connection:
+            (written,) = connection.call("Produce", 9, {"topic_data": data})["responses"]
+        self.assertEqual(written["partition_responses"][0]["error_code"], INVALID_RECORD)
 
         self.b.delete_topic("recreated")
         self.b.create_topic("recreated")
+
+        # A producer could otherwise learn of the topic from one instance, and write through one that still hides it.
+        def is_listed_by(instance):
+            with contextlib.suppress(OSError, kafka_wire.Closed), self.deployment.connect(1, instance) as connection:
+                topics = connection.call("Metadata", 9, {"topics": None})["topics"]
+                return "recreated" in {topic["name"] for topic in topics}
+            return False  # an instance closes its connections when it stops hiding a topic
+
+        self.deployment.wait(lambda: is_listed_by(0) and is_listed_by(1), "both instances to list the new topic")
         self.writer("recreated").stop()
         self.assertNotIn(b"first", self.b.values("recreated"))
 
