@@ -14,6 +14,7 @@ MILLISECONDS EVENT NAME DETAILS.
 """
 
 import collections
+import contextlib
 import itertools
 import json
 import pathlib
@@ -103,6 +104,16 @@ class Applications:
         admin.committed(cluster, "none", "none")  # loads the coordinator: librdkafka's committed() fails until then
         self._roles[name] = roles
         self._processes[name] = Process([*program, self.directory, name, *roles], self.directory / f"{name}.log")
+
+    @contextlib.contextmanager
+    def losing_brokers(self):
+        """Meanwhile a commit may fail: librdkafka gives it up after a session timeout without a coordinator."""
+        marker = self.directory / "brokers-are-killed"
+        marker.touch()
+        try:
+            yield
+        finally:
+            marker.unlink()
 
     def names(self, *roles):
         everyone = ((name, role) for name, own in self._roles.items() for role in own)

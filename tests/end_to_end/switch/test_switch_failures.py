@@ -91,10 +91,12 @@ class SwitchFailures(SwitchCase):
         self.assertEqual(refused["result"], "refused")
         assert_keeps(self, "switch --dry-run, refused", refused)
         self.deployment.wait(lambda: all(len(copied) >= 10 for copied in self.values(self.b)), "ten copied records")
-        self.a.kill(1)
-        assert_keeps(self, "switch --failover", self.deployment.run(*to_b, "--failover", "--accept-data-loss", "--yes"))
-        status = self.deployment.begin("switch", "status")
-        self.expect_clients_at(self.b)
+        with self.running.losing_brokers():
+            self.a.kill(1)
+            failover = self.deployment.run(*to_b, "--failover", "--accept-data-loss", "--yes")
+            assert_keeps(self, "switch --failover", failover)
+            status = self.deployment.begin("switch", "status")
+            self.expect_clients_at(self.b)
         assert_keeps(self, "switch status", self.deployment.result(status, 3))
 
         self.a.start(1)

@@ -62,7 +62,7 @@ class SwitchKills(SwitchCase):
         active, standby = self.start_clusters(*(SwitchCluster("4.4.0", session_ms=6000) for _ in range(2)))
         deployment = self.deploy(active, standby)
         running = self.applications(deployment, session_ms=6000)
-        (running.directory / "brokers-are-killed").touch()
+        self.enterContext(running.losing_brokers())
         roles = ("idempotent", "transactional", "classic", "consumer")
         running.start(active, "java44", applications.java("4.4.0"), roles)
         running.start(active, "librdkafka", applications.librdkafka(), roles)
