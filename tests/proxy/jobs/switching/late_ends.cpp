@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "codec/frame.hpp"
+#include "tests/memory/wire/messages.hpp"
 #include "tests/proxy/jobs/switching/listener.hpp"
 
 namespace switch_simulation {
