@@ -152,6 +152,13 @@ def compile_commands(build: Path) -> dict[Path, str]:
     return {Path(one["file"]).resolve(): one["command"] for one in entries if "cmake_pch" not in one["file"]}
 
 
+def generate_missing(units: Iterable[Path], build: Path) -> None:
+    """Some sources are written by the build, so a folder that is only configured lacks them."""
+    missing = [unit.relative_to(build) for unit in units if unit.is_relative_to(build) and not unit.exists()]
+    if missing:
+        output_of("cmake", "--build", build, "--target", *missing)
+
+
 def select(units: list[Path], options: argparse.Namespace) -> list[Path]:
     changed = {path.resolve() for path in options.files}
     if options.since:
@@ -167,6 +174,7 @@ def check(options: argparse.Namespace) -> bool:
     if version >= GCC_VERSION:
         raise Unavailable(f"the build itself uses g++ {version}")
     commands = compile_commands(options.build)
+    generate_missing(commands, options.build.resolve())
     units = select(list(commands), options)
     print(f"{len(units)} of {len(commands)} translation units", flush=True)
     if options.list or not units:

@@ -43,6 +43,22 @@ class Selection(unittest.TestCase):
         self.assertEqual(script.includes_of(unit), [header, header])
 
 
+class GeneratedSources(unittest.TestCase):
+    def test_a_build_that_is_only_configured_gets_them(self):
+        project = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        (project / "CMakeLists.txt").write_text("""
+            cmake_minimum_required(VERSION 3.25)
+            project(example NONE)
+            add_custom_command(OUTPUT page.cpp COMMAND ${CMAKE_COMMAND} -E touch page.cpp)
+            add_custom_target(page DEPENDS page.cpp)
+        """)
+        build = project / "build"
+        script.output_of("cmake", "-G", "Ninja", "-S", project, "-B", build)
+        self.assertFalse((build / "page.cpp").exists())
+        script.generate_missing([project / "main.cpp", build / "page.cpp"], build)
+        self.assertTrue((build / "page.cpp").exists())
+
+
 class Arguments(unittest.TestCase):
     def test_system_headers_come_from_the_root_and_the_build_s_object_is_left_alone(self):
         command = "/usr/bin/c++ -I/src -I/usr/include/x -isystem /usr/include/y -O2 -Werror -o a.o -c /src/a.cpp"
