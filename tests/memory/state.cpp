@@ -153,7 +153,7 @@ void State::add_partitions(Topic& topic, std::int32_t total, std::size_t replica
           replicas.push_back(id);
     std::ranges::copy_if(replicas, std::back_inserter(isr), is_running);
     const auto leader = isr.empty() ? -1 : isr.front();
-    if (isr.empty()) isr = {replicas.front()};
+    if (isr.empty()) isr.push_back(replicas.front());
     topic.partitions.push_back({std::move(replicas), std::move(isr), leader, Log(timestamp())});
   }
 }

@@ -318,7 +318,7 @@ class MirrorCheck {
                            {Permission::cluster_action}};
     if (permissions.lacks(Permission::alter)) {
       need.purpose += " (ClusterAction instead of Alter before Kafka 3.8)";
-      need.operations = {Permission::alter};
+      need.operations = std::vector{Permission::alter};
     }
     destination_.acls.add(need, cluster_resource);
   }

@@ -88,7 +88,7 @@ void SimulatedSession::relay() {
 bool SimulatedSession::dial_broker() {
   auto nodes = cluster_.nodes();
   if (const std::int32_t node = port_ - first_node_port; std::ranges::count(nodes, node) > 0)
-    nodes = {node};
+    nodes = std::vector{node};
   else if (port_ != bootstrap_port && view_.translation->term() == mapping::Term())
     return false;
   else if (port_ != bootstrap_port)

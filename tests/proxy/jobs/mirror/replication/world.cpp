@@ -202,7 +202,7 @@ void World::sync_topic() {
     settings = std::make_shared<proxy::TopicSettings>();
     settings->source_id = source.leader.topic_id;
     settings->destination_id = destination.leader.topic_id;
-    settings->initial_offsets = {source.log.start};
+    settings->initial_offsets = std::vector{source.log.start};
     settings->is_source_compacted = options.is_compacted;
     settings->delete_retention_ms = delete_retention_ms;
     settings->batch_size_max = options.batch_size_max;
@@ -224,7 +224,7 @@ void World::plan_seeding() {
   auto last_hole = source.log.last_stable() - 1;
   while (taken.contains(last_hole)) --last_hole;
   if (last_hole <= source.log.start) return;
-  settings->seed_ends = {last_hole};
+  settings->seed_ends = std::vector{last_hole};
   settings->seed_phase = SeedPhase::writing;
   has_missed_roll_ = false;
   count("seeding began");
