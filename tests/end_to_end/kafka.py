@@ -258,7 +258,8 @@ class Cluster:
             tool = [*jvm.command(self.version, *options), "kafka.tools.StorageTool", "format", "-t", self.cluster_id]
             tool += ["-c", str(self._properties_path(node)), *self.format_arguments]
             # Both in one child, so that all nodes format at the same time and the pid is the broker's in the end.
-            shell = 'n=$1; shift; "${@:1:n}" && exec "${@:n+1}"'
+            # setpriv ends the tool with the shell, or it would create files after an interrupted run's cleanup.
+            shell = 'n=$1; shift; setpriv --pdeathsig KILL "${@:1:n}" && exec "${@:n+1}"'
             server = ["bash", "-c", shell, "bash", str(len(tool)), *tool, *server]
         return Process(server, self._log_path(node))
 
