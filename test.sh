@@ -289,7 +289,7 @@ part_compilers() {
   step arm64-sysroot build 3600 scripts/arm64_sysroot.sh
   build build-arm64 arm64
   unit_tests unit-tests-arm64 arm64
-  step demo-arm64 check 900 qemu-aarch64 -L build/arm64-sysroot build/arm64/mirrorpid demo
+  step demo-arm64 check 900 qemu-aarch64 -cpu max,pauth-impdef=on -L build/arm64-sysroot build/arm64/mirrorpid demo
 }
 
 part_fuzz() {
