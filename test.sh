@@ -47,7 +47,7 @@ case $#,${1:-} in
     for module in "${modules[@]}"; do
       [ -f "$module" ] || usage "there is no file '$module'. Give a path such as tests/end_to_end/test_jobs.py"
       [[ $module == tests/end_to_end/*test_*.py ]] ||
-        usage "'$module' is not a test module: the path must start with tests/end_to_end/. See tests/README.md"
+        usage "'$module' is not a test module of the form tests/end_to_end/*test_*.py. For others, see tests/README.md"
     done
     ;;
   1,-h | 1,--help) print_help && exit ;;
