@@ -11,6 +11,7 @@ from functools import partial
 from tests.bench.mirror import (
     cutover_load,
     distant_merge_loads,
+    fast_source_load,
     first_day_loads,
     following_loads,
     group_loads,
@@ -20,6 +21,7 @@ from tests.bench.mirror import (
     import_load,
     joining_load,
     keyed_load,
+    live_loads,
     merge_load,
     partition_loads,
     record_loads,
@@ -41,6 +43,15 @@ LOADS = {
     "merge-single": partial(small_batch_load.interleaved, round_trip=0),
     "merge-single-1ms": partial(small_batch_load.interleaved, round_trip=0.001),
     **{f"merge-keyed-{count}": partial(keyed_load.keyed, batch_records=count) for count in (1, 5, 20)},
+    "merge-keyed-5-lz4": partial(keyed_load.keyed, batch_records=5, codec="lz4"),
+    "merge-fast-source": fast_source_load.fast_source,
+    "merge-live": partial(
+        live_loads.live,
+        traffic=live_loads.FEW_PARTITIONS,
+        join_target="0.6 of the cheaper peer with its defaults, and at most 15 ms more in the median",
+        keep_target="the cost of MirrorMaker 2",
+    ),
+    "merge-live-500": partial(live_loads.live, traffic=live_loads.MANY_PARTITIONS, join_target="0.8 of the cheaper peer"),
     "merge-distant": distant_merge_loads.distant,
     "verify-1": partial(verify_load.plain, partitions=1),
     "verify-6": partial(verify_load.plain, partitions=6),
@@ -86,7 +97,7 @@ def _pattern(text: str) -> re.Pattern[str]:
 
 
 def _parse_arguments() -> argparse.Namespace:
-    epilog = "The merge loads also measure the program of 0.8 if MIRRORPID_RELEASED_0_8 names it."
+    epilog = "The merge loads also measure the program of 0.9 if MIRRORPID_RELEASED_0_9 names it."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")
@@ -95,7 +106,8 @@ def _parse_arguments() -> argparse.Namespace:
         type=_pattern,
         default=".*",
         metavar="PATTERN",
-        help="in `merge`, `merge-single*` and `merge-keyed-*`, only the programs whose whole name in the table matches",
+        help="in `merge`, `merge-single*`, `merge-keyed-*`, `merge-live*` and `merge-fast-source`, "
+        "only the programs whose whole name in the table matches",
     )
     parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")
     parser.add_argument("--timeout", type=float, default=90, help="seconds for each measurement (default: 90)")

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 from unittest import mock
 
+from tests.bench.mirror import cpu
 from tests.bench.mirror.relay import Relay
 from tests.end_to_end import admin, jvm, kafka
 from tests.support import ports
@@ -18,7 +19,7 @@ VERSION = "4.4.0"
 FAR_ROUND_TRIP = 0.3
 Topics = dict[str, int]  # partition counts by name
 
-_JVM_OPTIONS = "-XX:TieredStopAtLevel=4 -Xms1g -Xmx2g"
+_JVM_OPTIONS = f"-XX:TieredStopAtLevel=4 -Xms1g -Xmx2g {cpu.JVM_FLAG}"
 _IN_FLIGHT = 5
 _PRODUCERS = 20
 
@@ -37,12 +38,41 @@ class Route:
     destination: str
 
 
-class DistantCluster(kafka.Cluster):
+class JitCluster(kafka.Cluster):
+    """Unlike the tests' brokers, these have the full JIT, a large heap and log segments of the usual size."""
+
+    def __init__(self, nodes: int) -> None:
+        super().__init__(VERSION, nodes)
+
+    def _properties(self, node: int) -> dict[str, object]:
+        properties = super()._properties(node)
+        for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
+            del properties[name]  # Kafka's defaults
+        return properties
+
+    def _spawn(self, node: int, with_format: bool) -> Process:
+        # This variable overrides the command line, where the tests trade the full JIT for a quick start.
+        with mock.patch.dict(os.environ, _JAVA_OPTIONS=_JVM_OPTIONS):
+            return super()._spawn(node, with_format)
+
+    def end_offsets(self, topics: Topics, prefix: str = "", node: int = 1) -> list[int]:
+        """In the order of `topics`, with -1 for a partition that does not exist yet or that `node` does not lead."""
+        rows = [
+            {"name": prefix + name, "partitions": [{"partition_index": index} for index in range(count)]}
+            for name, count in topics.items()
+        ]
+        with self.connect(node) as connection:
+            response = connection.call("ListOffsets", 5, {"topics": rows})["topics"]
+        ends = {(one["name"], row["partition_index"]): row["offset"] for one in response for row in one["partitions"]}
+        return [ends[prefix + name, index] for name, count in topics.items() for index in range(count)]
+
+
+class DistantCluster(JitCluster):
     """Its followers fetch through the delayed listeners too, unless `round_trip` is 0. A third listener is for clients
     on another continent."""
 
     def __init__(self, round_trip: float, nodes: int = 1) -> None:
-        super().__init__(VERSION, nodes)
+        super().__init__(nodes)
         self._round_trip = round_trip
         self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
         self.relays = {node: Relay(*pair, round_trip) for node, pair in self._relayed_ports.items()}
@@ -61,8 +91,6 @@ class DistantCluster(kafka.Cluster):
         if len(self.nodes) > 1:
             properties["default.replication.factor"] = len(self.nodes)
             properties["inter.broker.listener.name"] = "RELAYED" if self._round_trip else "PLAINTEXT"
-        for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
-            del properties[name]  # Kafka's defaults
         return properties | {
             "log.cleaner.backoff.ms": 500,
             "log.initial.task.delay.ms": 1000,
@@ -70,37 +98,21 @@ class DistantCluster(kafka.Cluster):
             "socket.receive.buffer.bytes": -1,
         }
 
-    def _spawn(self, node: int, with_format: bool) -> Process:
-        # This variable overrides the command line, where the tests trade the full JIT for a quick start.
-        with mock.patch.dict(os.environ, _JAVA_OPTIONS=_JVM_OPTIONS):
-            return super()._spawn(node, with_format)
-
     def create_topics(self, topics: Topics) -> None:
         rows = [{"name": name, "num_partitions": count} for name, count in topics.items()]
         admin.call(self, "CreateTopics", 5, {"topics": rows})
         wait_until(lambda: min(self.end_offsets(topics)) == 0, 300, "the new topics")
 
-    def create_from_segments(self, topic: str, partitions: int, shape: BatchShape, batches: int) -> None:
+    def create_from_segments(self, topic: str, partitions: int, shape: BatchShape, batches: int, codec: str = "none") -> None:
         """Writes the directories of partitions with `batches` each, which the broker then adopts and indexes. That is
         the quick way to millions of batches, because a Produce request carries only one for each partition."""
         first, *others = (self._data_path(1) / f"{topic}-{index}" for index in range(partitions))
-        jvm.run(VERSION, pathlib.Path(__file__).with_name("SmallBatches.java"), first, batches, _PRODUCERS, *shape)
+        jvm.run(VERSION, pathlib.Path(__file__).with_name("SmallBatches.java"), first, batches, _PRODUCERS, *shape, codec)
         for directory in others:
             shutil.copytree(first, directory)
         admin.call(self, "CreateTopics", 5, {"topics": [{"name": topic, "num_partitions": partitions}]})
         ends = [batches * shape.records] * partitions
         wait_until(lambda: self.end_offsets({topic: partitions}) == ends, 300, f"the records of {topic}")
-
-    def end_offsets(self, topics: Topics, prefix: str = "") -> list[int]:
-        """In the order of `topics`, with -1 for a partition that does not exist yet."""
-        rows = [
-            {"name": prefix + name, "partitions": [{"partition_index": index} for index in range(count)]}
-            for name, count in topics.items()
-        ]
-        with self.connect() as connection:
-            response = connection.call("ListOffsets", 5, {"topics": rows})["topics"]
-        ends = {(one["name"], row["partition_index"]): row["offset"] for one in response for row in one["partitions"]}
-        return [ends[prefix + name, index] for name, count in topics.items() for index in range(count)]
 
     def append(self, topics: Topics, batches: Iterable[bytes]) -> None:
         """Writes each batch to every partition."""

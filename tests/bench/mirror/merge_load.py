@@ -11,6 +11,7 @@ from unittest import mock
 
 from tests.bench.mirror import mergers, rounds
 from tests.bench.mirror.cluster import Topics
+from tests.bench.mirror.go_programs import Loop
 from tests.bench.mirror.harness import Copy, Harness, megabytes
 from tests.bench.mirror.mirrors import Mirror, MirrorMaker
 from tests.end_to_end import admin, topic_reader
@@ -90,7 +91,7 @@ class _Connector:
     prefix: str = ""
 
 
-_Program = mergers.Merger | _Connector | _BareSender
+_Program = mergers.Merger | Loop | _Connector | _BareSender
 
 
 def _measure(bench: Harness, topics: Topics, program: _Program) -> rounds.Figures:
@@ -109,6 +110,8 @@ def _measure(bench: Harness, topics: Topics, program: _Program) -> rounds.Figure
         with renamed, worker.copying(bench.direct, topics, program.compression):
             copy, memory = watch(worker)
     else:
+        if isinstance(program, Loop):
+            bench.destination.create_topics({program.prefix + min(topics): _PARTITIONS})
         with program.copying(bench.direct, topics):
             copy, memory = watch(program)
     if bench.destination.end_offsets(topics, program.prefix) != ends:
@@ -141,6 +144,7 @@ def _programs(bench: Harness, batches: list[bytes], source: str, other_ids: str,
         programs.append(mergers.Translating(f"{name}, translation", program, (source, other_ids)))
     for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
         programs += [_Connector(worker, codec, f"{worker.name}, {codec}") for codec in ("zstd", "none")]
+    programs += [Loop(codec, compression=codec) for codec in ("zstd", "none")]
     return bench.chosen(programs)
 
 

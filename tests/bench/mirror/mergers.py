@@ -123,9 +123,18 @@ class Command(Merger):
 
 
 def releases() -> dict[str, pathlib.Path]:
-    """The programs by name, with that of 0.8 if MIRRORPID_RELEASED_0_8 names it."""
-    last = {"0.8": released.program(released.V0_8)} if os.environ.get(released.V0_8.variable) else {}
+    """The programs by name, with that of 0.9 if MIRRORPID_RELEASED_0_9 names it."""
+    last = {"0.9": released.program(released.V0_9)} if os.environ.get(released.V0_9.variable) else {}
     return {Mirrorpid.name: mirrorpid.program(), **last}
+
+
+def join_and_keep(prefix: str) -> list[OneFile]:
+    """Each release with both values of `batches`, and its defaults otherwise."""
+    return [
+        OneFile(f"{name}, {mode}", prefix, program, batches=mode)
+        for mode in ("join", "keep")
+        for name, program in releases().items()
+    ]
 
 
 def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
@@ -137,13 +146,14 @@ def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
 
 
 def released_programs(source_cluster_id: str) -> list[Merger]:
-    """Empty unless MIRRORPID_RELEASED_0_8 names the program."""
-    if not os.environ.get(released.V0_8.variable):
+    """Empty unless MIRRORPID_RELEASED_0_9 names the program."""
+    if not os.environ.get(released.V0_9.variable):
         return []
-    program = released.program(released.V0_8)
+    program = released.program(released.V0_9)
     return [
-        CommandWithProxy("0.8: merge + proxy", "released-command.", program, source_cluster_id),
-        OneFile("0.8: serve with merges", "released-served.", program),
+        OneFile("0.9, join", "released-joined.", program, batches="join"),
+        CommandWithProxy("0.9: merge + proxy", "released-command.", program, source_cluster_id),
+        OneFile("0.9: serve with merges", "released-served.", program),
     ]
 
 

@@ -10,6 +10,7 @@ import pathlib
 import re
 from collections.abc import Iterator
 
+from tests.bench.mirror import cpu
 from tests.bench.mirror.cluster import Route, Topics
 from tests.end_to_end import kafka_jars
 from tests.support import mirrorpid, ports
@@ -33,8 +34,7 @@ class Mirror(abc.ABC):
         """Copies inside the block. A later block with the same topics resumes."""
 
     def total_cpu_seconds(self) -> float:
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu.seconds(self.process.pid)
 
     def cpu_seconds(self) -> float:
         """Since the current block began."""
@@ -99,7 +99,7 @@ class MirrorMaker(Mirror):
         file = directory / "worker.properties"
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
         command = [kafka_jars.java(), "-Xms1g", "-Xmx2g", "-XX:+UseParallelGC", f"-Dlog4j2.configurationFile={logging}"]
-        command += ["-cp", f"{kafka_jars.get(MIRROR_MAKER_VERSION, 'mirror-maker')}/*"]
+        command += [cpu.JVM_FLAG, "-cp", f"{kafka_jars.get(MIRROR_MAKER_VERSION, 'mirror-maker')}/*"]
         self.process = Process([*command, "org.apache.kafka.connect.cli.ConnectStandalone", file], directory / "log")
         wait_until(self._is_ready, 180, "the Connect worker")
 
@@ -176,10 +176,11 @@ class MirrorMaker(Mirror):
 class DefaultMirrorMaker(Mirror):
     """A MirrorSourceConnector with its defaults, in the worker that stays warm. The prefix is the source's alias."""
 
-    name = "MirrorMaker 2, defaults"
     prefix = "src."
 
-    def __init__(self, worker: MirrorMaker) -> None:
+    def __init__(self, worker: MirrorMaker, linger_ms: int | None = None) -> None:
+        self.name = f"{worker.name}, " + ("defaults" if linger_ms is None else f"linger {linger_ms} ms")
+        self._overrides = {} if linger_ms is None else {"producer.override.linger.ms": linger_ms}
         self._worker = worker
         self.process = worker.process
 
@@ -196,5 +197,7 @@ class DefaultMirrorMaker(Mirror):
             "target.cluster.bootstrap.servers": route.destination,
             "replication.factor": 1,
             "offset-syncs.topic.replication.factor": 1,
+            "producer.override.bootstrap.servers": route.destination,
+            **self._overrides,
         }
         return self._worker.connector(f"{self.prefix}{min(topics)}", config)

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from tests.bench.mirror import mergers
 from tests.bench.mirror.cluster import BatchShape, DistantCluster, Route
+from tests.bench.mirror.go_programs import Loop
 from tests.bench.mirror.harness import Copy, Harness, megabytes
 from tests.bench.mirror.mirrors import Mirror, MirrorMaker
 from tests.end_to_end import kafka
@@ -104,10 +105,10 @@ class _Load:
 
 def _target(program: Mirror) -> str:
     if not isinstance(program, mergers.OneFile) or not _joins(program):
-        return "the rate of 0.8"
+        return "the rate of 0.9"
     if "origin_header" in program.keys:
         return "MirrorMaker 2's rate"
-    return "twice MirrorMaker 2, on 1/3 of its CPU, in 100 MB"
+    return "the rates of the loop and of 0.9, in 100 MB"
 
 
 def _compare(bench: Harness, name: str, load: _Load, programs: list[Mirror], rounds: int) -> None:
@@ -115,25 +116,26 @@ def _compare(bench: Harness, name: str, load: _Load, programs: list[Mirror], rou
     runs: dict[str, list[_Run]] = {program.name: [] for program in programs}
     for number in range(rounds):
         for program in programs[:: (-1) ** number]:
-            if number == 0 or _joins(program) or isinstance(program, MirrorMaker):
+            if number == 0 or _joins(program) or isinstance(program, MirrorMaker | Loop):
                 with bench.attempt(name, program.name):
                     runs[program.name].append(load.measure(program, checks=number == 0))
                     print(f"{name}, round {number + 1}, {program.name}: {runs[program.name][-1]}", file=sys.stderr)
-    baseline = 0.0
+    baselines: dict[bool, float] = {}  # the rates of 0.9, by whether it joins
     for program in (one for one in programs if runs[one.name]):
         rate = statistics.median_low(run.rate for run in runs[program.name])
         run = next(run for run in runs[program.name] if run.rate == rate)
-        ratio = f", {rate / baseline:,.1f} times 0.8" if baseline else ""
+        baseline = baselines.get(_joins(program)) if isinstance(program, mergers.Merger) else None
+        ratio = f", {rate / baseline:,.1f} times 0.9" if baseline else ""
         bench.row(name, program.name, f"{run}{ratio}", _target(program), run.copy)
-        if program.name.startswith("0.8"):
-            baseline = rate
+        if program.name.startswith("0.9"):
+            baselines[_joins(program)] = rate
 
 
 def interleaved(bench: Harness, load: str, round_trip: float) -> None:
     """`round_trip` is that to the destination and among its brokers; with 0 there is no relay."""
     source_id, warm_up = bench.source.cluster_id, f"{load}-warm-up"
     programs: list[Mirror] = [*mergers.released_programs(source_id), *mergers.current(source_id), *mergers.joining()]
-    programs = bench.chosen(programs + [mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)])
+    programs = bench.chosen([*programs, Loop(), *(one for one in bench.mirrors if isinstance(one, MirrorMaker))])
     _fill(bench.source, warm_up, bench.scaled(_WARM_UP_BATCHES))
     _fill(bench.source, load, bench.scaled(_BATCHES))
     destination = DistantCluster(round_trip, nodes=3)

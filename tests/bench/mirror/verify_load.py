@@ -27,8 +27,8 @@ def run(bench: Harness, program: pathlib.Path, *words: str) -> tuple[float, floa
 
 def _compare(bench: Harness, load: str, *words: str) -> None:
     programs = {"mirrorpid": mirrorpid.program()}
-    if os.environ.get(released.V0_8.variable):
-        programs["0.8"] = released.program(released.V0_8)
+    if os.environ.get(released.V0_9.variable):
+        programs["0.9"] = released.program(released.V0_9)
     rounds = [[run(bench, program, "verify", *words) for program in programs.values()] for _ in range(bench.rounds)]
     for name, runs in zip(programs, zip(*rounds, strict=True), strict=True):
         seconds, cpu, memory = (statistics.median(column) for column in zip(*runs, strict=True))
