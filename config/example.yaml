@@ -105,13 +105,13 @@ merges:
     topics: [orders]
     exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
+    batches: join                     # joined small batches carry one ID for the source instead of each producer's
     # groups: ['billing-.*']          # consumer groups whose offsets follow, in topics that have one source
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
     # earlier_copies: continue        # after the copies of another tool; none if there are none; without it ask
     # alter_topics: all               # also topics that no merge has created get the source's partitions and retention
     # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
-    # batches: join                   # small batches become large ones, under one ID instead of their producers'
     # origin_header: origin           # each record gets this header, with the merge's name
     # translate_schemas: [events-value]  # its schema ids belong to other subjects, such as those of record names
     # ignore_schemas: [clicks-key]    # its bytes only look like a schema id

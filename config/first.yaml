@@ -15,6 +15,7 @@ merges:
     source: {bootstrap_servers: [kafka-1.us-east.example:9092]}
     topics: [orders]
     into: all-orders
+    batches: join  # joined small batches carry one ID for the source instead of each producer's
 
 # A cluster that another tool copies from. That tool connects to `listen` instead of to the destination.
 sources:

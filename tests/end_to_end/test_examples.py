@@ -9,11 +9,13 @@ import time
 import unittest
 
 from tests.end_to_end import admin, kafka, pages, secured, source_topics
+from tests.end_to_end.topic_reader import read_batches
 from tests.support import ports
 from tests.support.authority import Authority
 
 SOURCE_IDS = {"eu": "4L6g3nShT-eMCtK--X86sw", "us": "5L6g3nShT-eMCtK--X86sw"}
 NODE_PORTS = 10
+JOINED_PRODUCER = 2147483645  # in the low 31 bits of a joined batch's ID
 # The guide's is ./demo.sh, which mirror/test_cutover_demo.py runs.
 CHECKED_ELSEWHERE = {"docs/merge-guide.md", "docs/schemas.md"}
 CHECKED_HERE = set()
@@ -37,7 +39,7 @@ def checks(*names):
 class Examples(unittest.TestCase):
     """`kafka-a` is `eu`, and `kafka-b` is `hub`. Port 9092 is the plaintext listener, and 9093 the secured one."""
 
-    def start(self, *names, extra=secured.AUTHORIZER):
+    def start(self, *names, extra=secured.AUTHORIZER, batch_records=1000):
         self.opened = set()
         authority = Authority()
         authority.issue("broker")
@@ -54,8 +56,11 @@ class Examples(unittest.TestCase):
         self.source, self.hub = self.clusters["eu"], self.clusters["hub"]
         for name in names:
             self.clusters[name].create_topic("orders")
-            batch = {"producer_id": 5, "producer_epoch": 0, "base_sequence": 0, "timestamp": int(time.time() * 1000)}
-            source_topics.produce(self.clusters[name], "orders", source_topics.records(1000, name), **batch)
+            records = source_topics.records(1000, name)
+            batch = {"producer_id": 5, "producer_epoch": 0, "timestamp": int(time.time() * 1000)}
+            for first in range(0, len(records), batch_records):
+                part = records[first:first + batch_records]
+                source_topics.produce(self.clusters[name], "orders", part, base_sequence=first, **batch)
         admin.commit(self.source, "billing", "orders", {0: 700})
         varying = rf"{pages.SALT}|\d+ s( ago|$)"  # the latter is the age of a report
         self.shell = self.enterContext(contextlib.closing(pages.Shell(authority.directory, varying)))
@@ -95,7 +100,7 @@ class Examples(unittest.TestCase):
     @checks("merge.md", "state-topic.md", "deployment.md", "monitoring.md", "runbook.md", "proxy.md", "mirror-maker.md")
     @checks("authentication.md", "permissions.md", "install.md", "drills.md", "groups.md", "following.md")
     def test_merging(self):
-        self.start("eu", "us")
+        self.start("eu", "us", batch_records=40)  # small enough to be joined
         self.shell.expect(*pages.opening_commands("docs/install.md")[-1])  # tests/installation builds a clone
         self.opened.add("install.md")
         self.run_opening("drills.md")
@@ -114,6 +119,8 @@ class Examples(unittest.TestCase):
         merge, summary = pages.commands(readme)[0]
         screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
         self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
+        producers = {batch.producer_id % 2**31 for batch in read_batches(self.hub, "all-orders")[0]}
+        self.assertEqual(producers, {JOINED_PRODUCER})
         self.run_opening("groups.md")
         self.hub.delete_topic("all-orders")  # each page begins without it
         self.run_opening("merge.md")
