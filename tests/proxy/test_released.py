@@ -1,6 +1,6 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what the releases from a1aca34 (0.0) to ccf4a0f (0.8) accept and print. The program
+The files in released/ hold what the releases from a1aca34 (0.0) to 355acb8 (0.9) accept and print. The program
 may offer more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is
 checked by tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial`
 within the runs of their own tests there. released_formats_test.cpp has stored records.
@@ -258,6 +258,13 @@ class Commands(ReleasedCase):
                 result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
                 self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
+    def test_the_flags_of_355acb8_are_parsed(self):
+        destination = self.enterContext(unreachable_address())
+        accepted = "--accept login_untested,uncommitted:billing --accept uncommitted:audit"
+        line = f"switch --config absent --to {destination} {accepted} --yes"
+        result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+        self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
     def test_explain_lists_every_code_and_takes_one_with_or_without_brackets(self):
         self.assertEqual([], missing("finding codes", set(re.findall(r"\w+", self.run_program("explain").stdout))))
         for code in ("deselected", "[deselected]"):
@@ -269,6 +276,13 @@ class Commands(ReleasedCase):
         report = self.assert_json("import config", *words)
         self.assertEqual([f"{out}/hub/mirrorpid.yaml", f"{out}/hub/eu.properties"], report["files"])
         self.assertEqual({"carried", "ignored", "lost"}, {one["outcome"] for one in report["settings"]})
+
+    def test_import_config_converts_the_connectors_of_strimzi_and_msk_connect(self):
+        for name, has_groups in (("355acb8-connectors.yml", True), ("355acb8-msk-connect.json", False)):
+            with self.subTest(name):
+                out = temporary_directory("released-") / "imported"
+                self.run_program("import", "config", RELEASED / name, "--as", "merge", "--out", out)
+                self.assertEqual("groups:" in (out / "hub/mirrorpid.yaml").read_text(), has_groups)
 
     def test_import_offsets_keeps_the_json_of_a_failure(self):
         source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
@@ -408,6 +422,9 @@ class Configuration(ReleasedCase):
 
     def test_every_key_of_ccf4a0f_is_accepted(self):
         self.check((RELEASED / "ccf4a0f.yaml").read_text())
+
+    def test_every_key_of_355acb8_is_accepted(self):
+        self.check((RELEASED / "355acb8.yaml").read_text())
 
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")

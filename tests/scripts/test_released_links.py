@@ -39,6 +39,8 @@ TARGETS = (
     "docs/findings.md",  # 0.8: `explain`
     "docs/monitoring.md",  # 0.8: the alert rules' first comment
     *(f"docs/runbook.md#mirrorpid{name}" for name in ALERTS_OF_0_8.split()),  # 0.8: `runbook_url`
+    "docs/following.md",  # 0.9: `import config`
+    "docs/runbook.md#mirrorpidmergegroupsbehind",  # 0.9: `runbook_url`
 )
 # The pages that no longer have what a release promises there, and the page or section that has it now.
 MOVED = {

@@ -1,4 +1,4 @@
-"""Merges that 0.3 began, groups with an instance of 0.3 to 0.8, and the command with a proxy of 0.3."""
+"""Merges that 0.3 began, groups with an instance of 0.3 to 0.9, and the command with a proxy of 0.3."""
 
 import json
 import os
@@ -67,6 +67,9 @@ class Upgrade(merge_case.MergeCase):
     def test_an_instance_of_0_8_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
         self.share_a_group("mixed-0-8", released.program(released.V0_8))
 
+    def test_an_instance_of_0_9_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
+        self.share_a_group("mixed-0-9", released.program(released.V0_9))
+
     def test_0_5_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
         self.alternate_with_joined_batches("joined-0-5", released.program(released.V0_5))
 
@@ -78,6 +81,9 @@ class Upgrade(merge_case.MergeCase):
 
     def test_0_8_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
         self.alternate_with_joined_batches("joined-0-8", released.program(released.V0_8))
+
+    def test_0_9_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
+        self.alternate_with_joined_batches("joined-0-9", released.program(released.V0_9))
 
     def alternate_with_joined_batches(self, topic, old):
         SOURCE.create_topic(topic)
@@ -212,6 +218,24 @@ class ImportedPosition(merge_case.MergeCase):
         subprocess.run([mirrorpid.program(), *shlex.split(remedy[1]), "--yes"], check=True, timeout=merging.TIMEOUT)
         admin.commit(SOURCE, group, topic, {0: 14})
         wait_until(lambda: admin.committed(DESTINATION, group, topic) == {0: 14}, merging.TIMEOUT, "the group")
+
+
+class Following(merge_case.MergeCase):
+    def test_0_9_and_this_release_continue_each_other_s_stamps_through_each_other_s_records(self):
+        topic = group = "followed-0-9"
+        old, new = released.program(released.V0_9), mirrorpid.program()
+        SOURCE.create_topic(topic)
+        merge = entry("eu", SOURCE, topic, group=f"{topic}-merge", groups=[group], batches="join")
+        for run, program in enumerate((old, new, old)):
+            write(SOURCE, topic, numbered(f"run {run}", 5))
+            offset = 5 * run + 2  # the next run must pass the other three records
+            admin.commit(SOURCE, group, topic, {0: offset})
+            with mock.patch.dict(os.environ, MIRRORPID=str(program)), Service(DESTINATION, [merge], STATE_TOPIC) as one:
+                one.wait_for_status("eu", records=5)
+                one.wait_for(lambda at=offset: admin.committed(DESTINATION, group, topic) == {0: at}, "the group")
+            stamp = admin.committed(DESTINATION, group, topic, "metadata")[0]
+            self.assertRegex(stamp, rf"^mirrorpid \S+ {offset} {offset}\b")
+        self.assertEqual(values(DESTINATION, topic), values(SOURCE, topic))
 
 
 class Translation(merge_case.MergeCase):

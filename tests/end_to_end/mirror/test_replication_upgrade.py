@@ -109,6 +109,9 @@ class Upgrade(MirrorRunTest):
     def test_an_instance_of_0_8_and_a_new_one_share_the_group(self):
         self.share_the_group("shared-0-8", released.program(released.V0_8))
 
+    def test_an_instance_of_0_9_and_a_new_one_share_the_group(self):
+        self.share_the_group("shared-0-9", released.program(released.V0_9))
+
     def test_a_standby_of_0_6_is_ready_without_the_topic_list_and_with_it(self):
         program, topics = released.program(released.V0_6), ("listed-in", "listed-out")
         arguments = (*topics, "--groups", "listed")

@@ -17,6 +17,10 @@ class Upgrade(TopicListCase):
         self.share_a_list_and_rewind("shared", released.program(released.V0_8))
         self.assertEqual(self.synced("shared"), 10)
 
+    def test_a_list_of_0_9_continues_beside_a_new_instance(self):
+        self.share_a_list_and_rewind("listed", released.program(released.V0_9))
+        self.assertEqual(self.synced("listed"), 10)
+
     def share_a_list_and_rewind(self, name, old):
         options = ["--group", f"mirrorpid-{name}", "--groups", name]
         for topic in (f"{name}-in", f"{name}-out", f"{name}-spare"):

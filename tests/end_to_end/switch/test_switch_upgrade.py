@@ -1,4 +1,4 @@
-"""Deployments of 0.3 to 0.8 are upgraded under running clients."""
+"""Deployments of 0.3 to 0.9 are upgraded under running clients."""
 
 import unittest
 
@@ -95,6 +95,9 @@ class Upgrade(SwitchCase):
 
     def test_the_commands_of_0_8_and_of_this_release_switch_a_mix_of_their_instances(self):
         self.switch_a_mix(released.V0_8)
+
+    def test_the_commands_of_0_9_and_of_this_release_switch_a_mix_of_their_instances(self):
+        self.switch_a_mix(released.V0_9)
 
     def switch_a_mix(self, release):
         old, new = released.program(release), mirrorpid.program()

@@ -119,6 +119,25 @@ class Cases(Case):
             self.assert_keeps("/api/v1/status with a running merge", service.status())
             self.assert_keeps_metrics("/metrics with a running merge", service.admin_port)
 
+    def test_following_groups_keep_their_json_and_metric(self):
+        self.create_source()
+        self.destination.create_topic(self.topic)
+        moved = f"{self.group}-moved"
+        for cluster, group in ((self.source, self.group), (self.source, moved), (self.destination, moved)):
+            admin.commit(cluster, group, self.topic, {0: 40})
+        merge = entry("eu", self.source, self.topic, group=self.mirror_group, groups=[self.group, moved])
+        with Service(self.destination, [merge], f"__mirror_state_{self.topic}") as service:
+            expected = {self.group: "following", moved: "not_followed"}
+
+            def states():
+                return {one["name"]: one["state"] for one in service.merges()["eu"]["groups"]}
+
+            service.wait_for(lambda: states() == expected, "the groups' states")
+            self.assert_keeps("/api/v1/status with following groups", service.status())
+            self.assert_keeps_metrics("/metrics with following groups", service.admin_port)
+            command = [program(), "status", "--config", service.directory / "mirrorpid.yaml", "--format", "json"]
+            self.assert_keeps("status with following groups", self.json_of(command, 0))
+
     def test_status_and_verify_keep_the_json_of_merges(self):
         def inspect(name):
             options = "--merged", "--group", self.mirror_group, "--format", "json"

@@ -1,8 +1,9 @@
-// What the merges from 783954a (version 0.5) to ccf4a0f (0.8) stored in real clusters. CHANGELOG.md promises that it
+// What the merges from 783954a (version 0.5) to 355acb8 (0.9) stored in real clusters. CHANGELOG.md promises that it
 // stays readable, so never change these bytes. tests/proxy/jobs/released_formats_test.cpp has the other formats.
 #include <boost/json/parse.hpp>
 
 #include "codec/frame.hpp"
+#include "proxy/jobs/merge/following/stamp.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/merge/model/labels.hpp"
 #include "proxy/jobs/merge/model/position_store.hpp"
@@ -91,6 +92,15 @@ constexpr std::string_view released_unread_position =
     R"(as its site's name","until":1799038800000}],"retention_bytes":-1,"backlog":{"from":100,"to":100},)"
     R"("deleted_at":1798948987204,"unread_since":1798948947615})";
 
+// What 0.9 added.
+constexpr std::string_view released_followed_position =
+    R"({"version":1,"position":10,"leader_epoch":0,"metadata":"STFiCgsgAq8Iwr2sQkHXIA partition=0 offset=12 shifted=0 )"
+    R"(clean=1 complete=0 first=1 serial=1 marks=5:7:-1,6:8:0,10:12:0 source=eu broker=1412851520 last=9:2717010761 )"
+    R"(imported=5 imported_at=1799091415968 alone=12","destination_topic_id":"RIdM8O0JSSamJ_2qLq143w","group":"hub",)"
+    R"("patterns":[],"findings":[],"retention_bytes":-1,"backlog":{"from":10,"to":10},"merge":"eu"})";
+// The metadata of a group's commit of offset 10 in that partition of the destination.
+constexpr std::string_view released_stamp = "mirrorpid STFiCgsgAq8Iwr2sQkHXIA 8 10";
+
 }  // namespace
 
 TEST_CASE("a position and a departure of 0.5 are found under their keys, and read whole") {
@@ -118,10 +128,10 @@ TEST_CASE("a position and a departure of 0.5 are found under their keys, and rea
   CHECK(departure.generation == 1);
 }
 
-TEST_CASE("a position of 0.5 to 0.8 keeps its values when it is written again") {
+TEST_CASE("a position of 0.5 to 0.9 keeps its values when it is written again") {
   const std::string text(GENERATE(released_position, released_reset_position, released_loss_position,
                                   released_translated_position, released_deleted_position, released_imported_position,
-                                  released_unread_position));
+                                  released_unread_position, released_followed_position));
   const auto released = boost::json::parse(text);
   const auto written = serialize(proxy::parse_position(std::string(released_key), text));
   CAPTURE(written);
@@ -224,6 +234,26 @@ TEST_CASE("an import of 0.8 is recognised before and after the merge has continu
   // An instance of 0.8 in the same group must be able to read what this release commits.
   CHECK(proxy::imported_commit(40).metadata == "imported=40");
   CHECK(text_of(details).starts_with(commit.metadata.substr(commit.metadata.find(' '))));
+}
+
+TEST_CASE("a commit of 0.9 is read whole") {
+  const auto commit = proxy::parse_position("orders:eu:orders:0", std::string(released_followed_position)).commit;
+  const auto details = proxy::parse_commit(commit).details.value();
+  CHECK(details.imported_at == 1799091415968);
+  CHECK(details.marks.alone() == 12);
+  // An instance of 0.9 in the same group must be able to read what this release commits.
+  CHECK(text_of(details).starts_with(commit.metadata.substr(commit.metadata.find(' '))));
+}
+
+TEST_CASE("a group's stamp of 0.9 is read whole, and names its two topics") {
+  const auto position = proxy::parse_position("orders:eu:orders:0", std::string(released_followed_position));
+  const auto source = mapping::TopicId::parse("DbYu-uYpS4mu5UAGbOyv_w").value();
+  const auto stamp = proxy::following::parse_stamp({10, std::string(released_stamp)}).value();
+  CHECK(stamp.pair == proxy::topic_pair_id(source, position.destination_id));
+  CHECK(stamp.followed == 8);
+  CHECK(stamp.offset == 10);
+  // An instance of 0.9 must not take this release's stamp for the group's own commit.
+  CHECK(proxy::following::commit_of(stamp).metadata.starts_with(released_stamp));
 }
 
 }  // namespace standby
