@@ -1,4 +1,4 @@
-"""Measures `mirror` and `merge` beside MirrorMaker 2. docs/internals/benchmarks.md has the loads and the method."""
+"""Measures `mirror` and `merge` beside other copiers. docs/internals/benchmarks.md has the loads and the method."""
 
 import argparse
 import contextlib
@@ -51,7 +51,9 @@ LOADS = {
         join_target="0.6 of the cheaper peer with its defaults, and at most 15 ms more in the median",
         keep_target="the cost of MirrorMaker 2",
     ),
-    "merge-live-500": partial(live_loads.live, traffic=live_loads.MANY_PARTITIONS, join_target="0.8 of the cheaper peer"),
+    "merge-live-500": partial(
+        live_loads.live, traffic=live_loads.MANY_PARTITIONS, join_target="0.8 of the cheaper peer"
+    ),
     "merge-distant": distant_merge_loads.distant,
     "verify-1": partial(verify_load.plain, partitions=1),
     "verify-6": partial(verify_load.plain, partitions=6),

@@ -103,11 +103,14 @@ class DistantCluster(JitCluster):
         admin.call(self, "CreateTopics", 5, {"topics": rows})
         wait_until(lambda: min(self.end_offsets(topics)) == 0, 300, "the new topics")
 
-    def create_from_segments(self, topic: str, partitions: int, shape: BatchShape, batches: int, codec: str = "none") -> None:
+    def create_from_segments(
+        self, topic: str, partitions: int, shape: BatchShape, batches: int, codec: str = "none"
+    ) -> None:
         """Writes the directories of partitions with `batches` each, which the broker then adopts and indexes. That is
         the quick way to millions of batches, because a Produce request carries only one for each partition."""
         first, *others = (self._data_path(1) / f"{topic}-{index}" for index in range(partitions))
-        jvm.run(VERSION, pathlib.Path(__file__).with_name("SmallBatches.java"), first, batches, _PRODUCERS, *shape, codec)
+        program = pathlib.Path(__file__).with_name("SmallBatches.java")
+        jvm.run(VERSION, program, first, batches, _PRODUCERS, *shape, codec)
         for directory in others:
             shutil.copytree(first, directory)
         admin.call(self, "CreateTopics", 5, {"topics": [{"name": topic, "num_partitions": partitions}]})

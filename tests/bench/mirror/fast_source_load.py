@@ -55,7 +55,8 @@ def _measure(bench: Harness, load: str, traffic: Traffic, merger: mergers.Merger
 
 def fast_source(bench: Harness, load: str) -> None:
     programs = [mergers.OneFile(name, "", program) for name, program in mergers.releases().items()]
-    programs = bench.chosen([*programs, mergers.OneFile("mirrorpid, linger 0 ms", "", mirrorpid.program(), linger="0ms")])
+    programs.append(mergers.OneFile("mirrorpid, linger 0 ms", "", mirrorpid.program(), linger="0ms"))
+    programs = bench.chosen(programs)
     for traffic in _TRAFFICS:
         topics, measure = {load: traffic.partitions}, partial(_measure, bench, load, traffic)
         rounds.once(bench, topics, programs[0], measure)  # warms the brokers up

@@ -75,7 +75,7 @@ class Traffic:
 
 
 def delays(broker: str, topic: str, partitions: int, seconds: float) -> list[float]:
-    """The milliseconds from the send of a Traffic's records until a consumer has them, in a sample of the partitions."""
+    """The milliseconds from the send of a Traffic's records until a consumer has them, in some of the partitions."""
     flags = {"partitions": partitions, "step": _PROBED_SHARE, "duration": f"{seconds}s"}
     command = _command("delays", broker=broker, topic=topic, **flags)
     return [float(line) for line in subprocess.check_output(command, text=True, timeout=seconds + 60).split()]

@@ -23,6 +23,7 @@ MANY_PARTITIONS = Traffic(partitions=500, producers=20, interval_ms=96, batches=
 _WARM_UP_SECONDS, _SETTLE_SECONDS, _COST_SECONDS, _DELAY_SECONDS = 100, 4, 10, 4
 _LAG_SECONDS_MAX = 0.5  # of traffic, for a copier that keeps up
 _RATE_TOLERANCE = 0.1
+_CHECKED_BATCHES = 1000
 _PARTS = ("copier", "source", "destination")
 _serials = itertools.count()
 
@@ -130,8 +131,11 @@ class _Run:
         return {"median": statistics.median(delays), "p99": statistics.quantiles(delays, n=100)[-1]}
 
     def _check_shape(self) -> None:
-        for batch in self._source.raw_batches(self._topic, 0):
-            if batch.count != self._traffic.shape.records or batch.codec != "none" or batch.producer_id < 0:
+        shape = self._traffic.shape
+        for batch in self._source.raw_batches(self._topic, 0)[-_CHECKED_BATCHES:]:
+            sizes = [(len(record.key), len(record.value)) for record in batch.read_records()]
+            is_plain_and_idempotent = batch.codec == "none" and batch.producer_id >= 0
+            if not is_plain_and_idempotent or sizes != [(shape.key_bytes, shape.value_bytes)] * shape.records:
                 raise RuntimeError(f"the source's batch at offset {batch.base_offset} does not have the load's shape")
 
     def _check_copy(self) -> None:
@@ -180,8 +184,9 @@ def live(bench: Harness, load: str, traffic: Traffic, join_target: str, keep_tar
         for number in range(bench.rounds):
             for program in programs[:: (-1) ** number]:
                 with bench.attempt(load, program.name):
-                    samples[program.name].append(_Run(bench, source, destination, traffic, program).measure())
-                    print(f"round {number + 1}, {program.name}: {_describe(samples[program.name][-1])}", file=sys.stderr)
+                    figures = _Run(bench, source, destination, traffic, program).measure()
+                    samples[program.name].append(figures)
+                    print(f"round {number + 1}, {program.name}: {_describe(figures)}", file=sys.stderr)
     targets = {"mirrorpid, join": join_target, "mirrorpid, keep": keep_target}
     for name, runs in samples.items():
         if runs:

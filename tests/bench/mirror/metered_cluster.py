@@ -46,6 +46,7 @@ class MeteredCluster(JitCluster):
         """Of each of REQUESTS, at all brokers since their start."""
         counts = collections.Counter[str]()
         for port in self._count_ports.values():
-            with socket.create_connection(("127.0.0.1", port), timeout=60) as connection, connection.makefile() as lines:
-                counts.update({request: int(count) for request, count in map(str.split, lines)})
+            with socket.create_connection(("127.0.0.1", port), timeout=60) as connection:
+                lines = connection.makefile().readlines()
+            counts.update({request: int(count) for request, count in map(str.split, lines)})
         return counts
