@@ -45,17 +45,20 @@ class Batcher final : public RequestQueue::Request {
     Promise<Value> promise;
   };
 
-  Fit add(RequestQueue::Entry& queued, std::size_t capacity) override {
-    auto& entry = static_cast<Entry&>(queued);
+  Fit fit(const RequestQueue::Entry& queued, std::size_t capacity) const override {
+    const auto& entry = static_cast<const Entry&>(queued);
     if (const auto same = items_.find(entry.key); same != items_.end()) {
       if constexpr (std::equality_comparable<Item>)
-        if (same->second == entry.item) return Fit::taken;
+        if (same->second == entry.item) return Fit::fits;
       return Fit::key_in_use;
     }
-    weight_ += Api::weight(entry.item);
-    if (weight_ > capacity && !items_.empty()) return Fit::full;
-    items_.emplace(entry.key, std::move(entry.item));
-    return Fit::taken;
+    return weight_ + Api::weight(entry.item) > capacity && !items_.empty() ? Fit::full : Fit::fits;
+  }
+
+  void add(RequestQueue::Entry& queued) override {
+    auto& entry = static_cast<Entry&>(queued);
+    const auto weight = Api::weight(entry.item);
+    if (items_.try_emplace(entry.key, std::move(entry.item)).second) weight_ += weight;
   }
 
   std::vector<Channel::Request> requests_before() const override {

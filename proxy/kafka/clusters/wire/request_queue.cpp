@@ -60,13 +60,18 @@ RequestQueue::Entries RequestQueue::take(Request& request) {
     auto& entry = **place;
     if (entry.is_abandoned()) {
       queue_.erase(place);
-    } else if (!entry.may_be_sent()) {
+      continue;
+    }
+    const auto fit = request.fit(entry, capacity_);
+    if (fit == Fit::full) break;
+    if (fit == Fit::key_in_use) continue;
+    // The guard comes last, because its owner takes a write that has passed it for sent.
+    if (entry.may_be_sent()) {
+      request.add(entry);
+      taken.splice(taken.end(), queue_, place);
+    } else {
       entry.fail(std::make_exception_ptr(not_sent()));
       queue_.erase(place);
-    } else if (const auto fit = request.add(entry, capacity_); fit == Fit::taken) {
-      taken.splice(taken.end(), queue_, place);
-    } else if (fit == Fit::full) {
-      break;
     }
   }
   return taken;

@@ -21,13 +21,14 @@ class RequestQueue {
   };
   using Entries = std::list<std::unique_ptr<Entry>>;
 
-  enum class Fit { taken, key_in_use, full };
+  enum class Fit { fits, key_in_use, full };
 
   // The items of one request.
   class Request {
    public:
     virtual ~Request() = default;
-    virtual Fit add(Entry& entry, std::size_t capacity) = 0;
+    virtual Fit fit(const Entry& entry, std::size_t capacity) const = 0;
+    virtual void add(Entry& entry) = 0;  // which fits
     virtual std::vector<Channel::Request> requests_before() const = 0;
     virtual void write(codec::Writer& body, codec::Version version) const = 0;
     virtual void complete(const Entries& entries, const codec::MessageValue& response) const = 0;
