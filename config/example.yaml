@@ -106,6 +106,7 @@ merges:
     exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     batches: join                     # joined small batches carry one ID for the source instead of each producer's
+    # linger: 100ms                   # fewer requests for live traffic, which arrives later; without it 20ms
     # groups: ['billing-.*']          # consumer groups whose offsets follow, in topics that have one source
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z

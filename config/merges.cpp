@@ -28,29 +28,12 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
-                        {"name",
-                         "source",
-                         "topics",
-                         "exclude",
-                         "into",
-                         "partitions",
-                         "groups",
-                         "start",
-                         "chained",
-                         "region",
-                         "listener",
-                         "group",
-                         "rate_max",
-                         "memory_max",
-                         "session_timeout",
-                         "replication_factor",
-                         "pipelining",
-                         "batches",
-                         "origin_header",
-                         "source_id",
-                         "earlier_copies",
-                         "alter_topics",
-                         "translate_schemas",
+                        {"name",          "source",         "topics",          "exclude",
+                         "into",          "partitions",     "groups",          "start",
+                         "chained",       "region",         "listener",        "group",
+                         "rate_max",      "memory_max",     "session_timeout", "replication_factor",
+                         "pipelining",    "batches",        "linger",          "origin_header",
+                         "source_id",     "earlier_copies", "alter_topics",    "translate_schemas",
                          "ignore_schemas"});
   Merge merge;
   read_copy(reader, node, section, config, names, RegistryKey::allowed, merge);
@@ -68,6 +51,7 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
                 "'group' names the merge's own consumer group. For groups that follow it, write 'groups'");
   section.read("chained", merge.chained, parse_chained);
   section.read("batches", merge.batches, parse_batches);
+  section.read("linger", merge.linger, parse_linger);
   section.read("alter_topics", merge.alter_topics, parse_alter_topics);
   section.read("origin_header", merge.origin_header, parse_header_name);
   section.read("source_id", merge.source_id, parse_source_id);
@@ -166,6 +150,10 @@ Parsed<std::string> parse_merged_topic(std::string_view text) {
 
 Parsed<Batches> parse_batches(std::string_view text) {
   return parse_choice<Batches>(text, {{"keep", Batches::keep}, {"join", Batches::join}});
+}
+
+Parsed<std::chrono::milliseconds> parse_linger(std::string_view text) {
+  return parse_duration(text, {}, std::chrono::seconds(1));
 }
 
 Parsed<std::string> parse_header_name(std::string_view text) {

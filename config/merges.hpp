@@ -23,6 +23,7 @@ std::string start_conflict(const Merge& merge);
 // Tells each merge the file's other merges and listeners.
 void note_other_sources(Config& config);
 Parsed<Batches> parse_batches(std::string_view text);
+Parsed<std::chrono::milliseconds> parse_linger(std::string_view text);
 Parsed<std::string> parse_source_id(std::string_view text);
 Parsed<std::string> parse_header_name(std::string_view text);
 // earliest, latest, a day (its beginning in UTC), or a time of RFC 3339.

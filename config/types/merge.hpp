@@ -1,4 +1,5 @@
 #pragma once
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -26,6 +27,7 @@ struct Merge final : Copy {
   std::vector<std::string> groups = {};         // that follow it, as regular expressions; none: no group does
   Chained chained = Chained::automatic;
   Batches batches = Batches::keep;
+  std::chrono::milliseconds linger{20};  // between two fetches from a broker, once the merge has caught up
   AlterTopics alter_topics = AlterTopics::created;
   std::string origin_header = {};            // the name of a header that records get; empty: none
   std::optional<std::uint32_t> region = {};  // as a source's

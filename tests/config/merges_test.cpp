@@ -86,6 +86,13 @@ TEST_CASE("a merge can rename its topics, join batches and add a header") {
   CHECK(load_merge("into: '{topic}'").config.merges.at(0).into.empty());
 }
 
+TEST_CASE("a merge lingers for 20 ms unless its file says otherwise") {
+  const auto linger_of = [](const std::string& key) { return load_merge(key).config.merges.at(0).linger.count(); };
+  CHECK(linger_of("batches: join") == 20);
+  CHECK(linger_of("linger: 0") == 0);
+  CHECK(linger_of("linger: 1s") == 1000);
+}
+
 TEST_CASE("a source's id has no character that separates the stored fields") {
   CHECK(load_merge("source_id: eu-1.b_2").config.merges.at(0).source_id == "eu-1.b_2");
   const std::string text = GENERATE("'eu:1'", "'eu 1'", "'a,b'", "--once");
@@ -122,6 +129,8 @@ TEST_CASE("what a merge cannot do is refused") {
       {"into: '{topic}.{topic}'", "", "only around one {topic}"},
       {"into: 'e u.{topic}'", "", "letters"},
       {"batches: joined", "", "join"},
+      {"linger: 20", "", "is no duration"},
+      {"linger: 2s", "", "1s"},
       {"origin_header: 'my origin'", "", "is not a header's name"},
       {"origin_header: --once", "", "the header's name alone"},
       {"origin_header: off", "", "the header's name alone"},

@@ -51,6 +51,8 @@ class Connection {
   Time respond();
   kafka::Error failure(Fault fault) const;
 
+  Time throttled_until;  // the client sends nothing before then
+
  private:
   std::shared_ptr<const Process> process_;
   config::HostPort address_;

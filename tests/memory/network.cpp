@@ -96,6 +96,14 @@ Async<ResultOf<Serve>> exchange_guarded(Link link, SendGuard guard, Serve serve)
   });
 }
 
+Async<kafka::Produced> send_run(Link link, Run run, SendGuard guard) {
+  auto& clock = link->network().clock();
+  while (clock.now() < link->throttled_until) co_await clock.sleep_until(link->throttled_until);
+  const std::function<Async<kafka::Produced>()> send = [link, run = std::move(run)] { return produce_run(link, run); };
+  auto sending = send_guarded(link->network(), std::move(guard), send);
+  co_return co_await sending;
+}
+
 // The rest of a placeholder's entry, once its JoinGroup is on the way.
 Async<kafka::Membership> sync_alone(Async<proxy::Promise<ClassicGroup::Joined>> joining, Link link, std::string group) {
   const auto accepted = co_await joining;
@@ -160,9 +168,7 @@ class MemoryBroker final : public kafka::Broker {
                                      SendGuard guard) override {
     Run run{partition, leader, {}, process_->listener};
     for (const auto& batch : batches) run.batches.emplace_back(batch.begin(), batch.end());
-    return send_guarded<kafka::Produced>(
-        process_->network, std::move(guard),
-        [connection = link("Produce", -1), run = std::move(run)] { return memory::produce_run(connection, run); });
+    return send_run(link("Produce", -1), std::move(run), std::move(guard));
   }
   Async<std::optional<std::int64_t>> stored_id(const TopicPartition& partition, Leader leader,
                                                std::int64_t id) override {

@@ -30,7 +30,8 @@ struct Faults {
   std::function<void(std::vector<std::vector<std::byte>>& batches)> alter_run;
   // How long the broker pauses after each of those, as a quota makes it.
   Duration run_pause = {};
-  bool is_throttled = false;  // the responses to runs say so
+  // Called when a run is sent, with its length and the end of the throttle time that its broker has last announced.
+  std::function<void(std::size_t length, Time throttled_until)> on_run;
 };
 
 // What a listener of the proxy does to the producer IDs in a merge's runs.

@@ -62,7 +62,8 @@ struct Policies {
   std::function<std::optional<std::string>(const std::string& topic, const kafka::Configs&)> topic_policy;
   bool demands_default_factor = false;  // POLICY_VIOLATION for any other replication factor
   std::function<bool(const kafka::Acl&)> refuses_acl;
-  bool are_followers_stalled = false;  // they stay in the ISR, so no high watermark advances
+  std::int64_t producer_byte_rate = 0;  // of the runs at each broker, of all clients together; 0: unlimited
+  bool are_followers_stalled = false;   // they stay in the ISR, so no high watermark advances
   // Gets each batch that was meant for a deleted topic, and that a broker before Kafka 4.1 has stored in its successor.
   std::function<void(const kafka::TopicPartition&, std::span<const std::byte> batch)> on_misdirected;
   // Gets the offsets that retention has deleted, and the retention.ms that the leader knew. `to` is not included.

@@ -19,6 +19,13 @@ bool map_id(const Run& run, Bytes& batch) {
   return id.has_value();
 }
 
+// Returns for how long the broker reads no further request from the connection.
+std::chrono::milliseconds charge(const Peer& peer, const Bytes& batch) {
+  auto& cluster = *peer.cluster;
+  return cluster.node(peer.node).produced.record(std::ssize(batch), cluster.policies.producer_byte_rate,
+                                                 cluster.clock.now());
+}
+
 // Ends with the last batch's response, unless `count` is lower than the run's length.
 Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std::size_t count) {
   auto& clock = link->network().clock();
@@ -27,7 +34,8 @@ Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std
   for (std::size_t index = 0; index < std::min(count, run.batches.size() - 1); ++index) {
     if (!map_id(run, run.batches[index])) throw link->failure(Fault::lose_response);
     link->handler(peer).produce_unacknowledged(run.partition, run.leader, run.batches[index]);
-    co_await clock.sleep(clock.between(100us, 2ms) + pause);
+    const auto throttle_time = charge(peer, run.batches[index]);
+    co_await clock.sleep(clock.between(100us, 2ms) + pause + throttle_time);
   }
   if (count < run.batches.size()) co_return kafka::Produced();
   auto& last = run.batches.back();
@@ -36,7 +44,8 @@ Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std
     refuse(Code::not_enough_replicas);
   }
   auto produced = link->handler(peer).produce(run.partition, run.leader, last);
-  produced.is_throttled = link->faults() && link->faults()->is_throttled;
+  produced.throttle_time = charge(peer, last);
+  produced.is_by_topic_id = peer.cluster->options.features.has_two_phase_commit_acls;  // both came with Kafka 4.1
   auto appended_in = run.leader;
   appended_in.epoch = peer.cluster->locate(run.partition).partition->log.epoch();
   for (const auto deadline = clock.now() + 5s;;) {
@@ -60,9 +69,10 @@ Async<> ignore_failure(Async<kafka::Produced> appending) {
 Async<kafka::Produced> produce_run(std::shared_ptr<Connection> link, Run run) {
   auto& network = link->network();
   auto& clock = network.clock();
+  const auto& faults = link->faults();
+  if (faults && faults->on_run) faults->on_run(run.batches.size(), link->throttled_until);
   const auto trip = link->send();
   co_await clock.sleep_until(trip.arrival);
-  const auto& faults = link->faults();
   if (faults && faults->alter_run && run.batches.size() > 1) {
     auto last = std::move(run.batches.back());
     run.batches.pop_back();
@@ -79,6 +89,8 @@ Async<kafka::Produced> produce_run(std::shared_ptr<Connection> link, Run run) {
   if (trip.fault == Fault::none) {
     const auto produced = co_await append_run(link, std::move(run), length);
     co_await clock.sleep_until(link->respond());
+    if (produced.is_throttled())
+      link->throttled_until = std::max(link->throttled_until, clock.now() + produced.throttle_time);
     co_return produced;
   }
   const auto received = trip.arrives() ? length : trip.fault == Fault::lose_request ? clock.random() % length : 0;

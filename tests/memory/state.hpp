@@ -4,6 +4,7 @@
 #include "tests/memory/authorizer.hpp"
 #include "tests/memory/coordinators.hpp"
 #include "tests/memory/log.hpp"
+#include "tests/memory/quota.hpp"
 
 namespace memory {
 
@@ -48,6 +49,7 @@ struct Node {
   bool is_running = true;
   std::uint32_t stops = 0;  // each one ends its connections
   std::deque<Change> pending = {};
+  ByteQuota produced = {};
 };
 
 // A cluster's metadata and logs, and what its controller does to them. Changes reach a broker when it is next asked,

@@ -134,7 +134,10 @@ struct Produced {
   std::int64_t base_offset = -1;
   // Set if the topic uses LogAppendTime, and also if the broker took the batch for a duplicate.
   std::int64_t log_append_time = -1;
-  bool is_throttled = false;  // by a quota
+  std::chrono::milliseconds throttle_time = {};  // for which a quota pauses the connection after this response
+  bool is_by_topic_id = false;                   // false before Produce 13: a recreated topic would take the batch
+
+  bool is_throttled() const { return throttle_time.count() > 0; }
 };
 
 // Batches of one partition that go over one connection: the last with acks=all, and those before it with acks=0. A

@@ -16,8 +16,8 @@ class PartitionMerger {
   std::vector<Finding> findings() const;
   void note_backlog() { watch_.update_backlog(); }
 
-  // Sends nothing more, and waits a few seconds for the run in flight. False: the destination may have stored batches
-  // beyond the position.
+  // Sends nothing more, and waits for the run in flight. False: the destination may have stored batches beyond the
+  // position.
   Async<bool> close();
 
  private:

@@ -55,6 +55,7 @@ Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
   if (!takeover.doubt.empty()) state_.note_doubt(takeover.doubt);
   state_.writer.set_uncertain(takeover.is_uncertain);
   state_.details.is_joining = state_.details.is_joining && takeover.is_uncertain;
+  state_.details.is_slow = state_.details.is_slow && takeover.is_uncertain;
 }
 
 Async<Tail> PartitionRecovery::check_source(LogPair logs) {
@@ -153,7 +154,8 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
     state_.details.offset = mark.offset;
     state_.details.marks.add({mark, count_found, count_found});
   };
-  auto result = co_await recognition.run(state_.details.is_shifted, state_.writer.last_duration(), found);
+  const auto details = state_.current_details();
+  auto result = co_await recognition.run(details, found);
   // A mark can also look truncated for a stale leader epoch, so only a conclusive search shows a loss.
   if (const auto position = state_.progress.status().position;
       position < std::exchange(rewound_from_, std::nullopt).value_or(0) && result.doubt.empty())
@@ -172,7 +174,7 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
     state_.is_announced = false;
   }
   state_.details.offset = result.end;
-  state_.details.is_joining = false;
+  state_.details.is_joining = state_.details.is_slow = false;
   state_.writer.set_uncertain(false);
 }
 

@@ -73,11 +73,11 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
       next_look = state_.scheduler.next_tick(30s);
     }
     if (state_.progress.source_end_age() > 2 * kafka::idle_fetch_interval) co_await state_.note_source_end(logs.source);
-    if (queue.is_idle()) take_slice(reader, queue, logs.source);
+    const bool is_live = queue.is_idle() && take_slice(reader, queue, logs.source);
     if (queue.is_idle())
       co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));
     else
-      co_await copy_run(reader, queue, lag, logs);
+      co_await copy_run(reader, queue, lag, logs, is_live);
     state_.details.withheld += state_.batches->take_withheld(state_.progress.status().position);
     if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
     if (lag.cause() != state_.findings.condition())
@@ -85,9 +85,10 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
   }
 }
 
-void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogView source) {
+// Returns whether it has taken a slice that reaches the end of the source's log.
+bool PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogView source) {
   const auto slice = reader.next();
-  if (!slice) return;
+  if (!slice) return false;
   const auto* remedy = "Compare the keys of both topics, and write tombstones for those that the source lacks";
   if (state_.link.settings->is_source_compacted && has_compaction_gaps(*slice) &&
       state_.progress.met_compaction_gap(remedy))
@@ -99,6 +100,7 @@ void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
   queue.add(*slice, slice->last_batch.empty()
                         ? source.leader.epoch
                         : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
+  return slice->to >= slice->fetched.last_stable_offset;
 }
 
 Async<> PartitionSender::fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source) {
@@ -108,9 +110,12 @@ Async<> PartitionSender::fill(SourceReader& reader, BatchQueue& queue, RunLimit 
   co_await queue.fill(limit);
 }
 
-Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs) {
+// `is_live`: the queue has just got the source's newest records. A backlog's runs wait for no other partition.
+Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs, bool is_live) {
+  auto& broker = state_.clusters.destination_broker(logs.destination.leader.node);
+  auto place = is_live ? broker.rounds.join() : nullptr;
   co_await checkpointer_.await_commits();
-  auto limit = state_.writer.limit();
+  auto limit = state_.writer.limit(broker);
   if (lag.wants_responses(state_.scheduler.now())) limit.length = 1;
   co_await fill(reader, queue, limit, logs.source);
   const auto candidates = queue.next_run(limit);
@@ -128,42 +133,48 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   const auto joinable = state_.clusters.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
   const auto began_at = state_.scheduler.now();
   const auto position = state_.progress.status().position;
-  // Before Kafka 4.1, a Produce request would reach a recreated topic.
-  if (state_.writer.has_paused()) co_await state_.note_destination_end(logs.destination);
+  if (state_.writer.has_paused(broker)) co_await state_.note_destination_end(logs.destination);
   const auto length = co_await state_.writer.prepare(candidates, logs.destination.leader);
   const std::vector<Write> run(candidates.begin(), candidates.begin() + static_cast<std::ptrdiff_t>(length));
   const auto candidate_count = candidates.size();
+  if (is_live) co_await broker.rounds.await_others(std::move(place), state_.writer.pace().round_trip());
   auto sending = send(run, logs.destination);
   // Joining takes about as long as the replicas do, so the next batch is joined while this run is in flight.
-  if (state_.clusters.config.batches == config::Batches::join) {
+  if (state_.clusters.config.batches == config::Batches::join && !is_live) {
     co_await state_.scheduler.sleep(1ms);  // for the socket
     if (!sending.is_done())
       co_await fill(reader, queue, {limit.length + length, limit.size + size_of(run)}, logs.source);
   }
-  co_await sending;
+  const auto sent = co_await sending;
   const auto& status = state_.progress.status();
-  lag.note_run({candidate_count, joinable, status.position - position, state_.scheduler.now() - began_at,
-                state_.writer.was_throttled(), (length > 1 ? 2 : 1) * state_.writer.pace().round_trip()},
-               status.source_stable - status.position, state_.scheduler.now());
-  queue.remove(length);
+  lag.note_run(
+      {candidate_count, joinable, status.position - position, state_.scheduler.now() - began_at,
+       broker.allowance.is_throttled(state_.scheduler.now()), (sent > 1 ? 2 : 1) * state_.writer.pace().round_trip()},
+      status.source_stable - status.position, state_.scheduler.now());
+  queue.remove(sent);
   reader.fetch_at_least(state_.writer.pace().fetch_size());
 }
 
 // Retries with the batch at hand, because a listener refuses a producer's first batch until it has stored its salt.
-// After a second it gives up the fetched records, whose memory other partitions need.
-Async<> PartitionSender::send(std::span<const Write> run, LogView destination) {
+// After a second it gives up the fetched records, whose memory other partitions need. Returns how many of the first
+// batches it has sent.
+Async<std::size_t> PartitionSender::send(std::span<const Write> run, LogView destination) {
   const auto position = state_.progress.status().position;
   ensure(run.front().from >= position, "no record from before the position is sent");
   ensure(state_.details.marks.newest().position <= position, "no mark is ahead of the position");
   state_.progress.sending(run.front());
-  const auto& last = run.back();
+  const auto& broker = state_.clusters.destination_broker(destination.leader.node);
   for (Scheduler::Duration backoff = 10ms;; backoff *= 2) {
+    run = run.first(state_.writer.allowed_length(run, broker));
+    const auto& last = run.back();
     try {
       const auto stored = co_await state_.writer.write(run, destination, state_.details.offset);
       note_stored(run, stored);
-      co_return;
+      co_return run.size();
     } catch (const kafka::Error& error) {
       if (state_.writer.is_uncertain()) throw RetriableError(error.what());
+      // The writer has withdrawn the run, so its first batch goes alone.
+      if (run.size() > 1 && broker.allowance.is_throttled(state_.scheduler.now())) continue;
       if (run.size() == 1 && is_too_large(error) &&
           codec::load<codec::RecordBatchHeader>(last.batch).record_count > 1) {
         state_.batches->split_below(last.batch.size());

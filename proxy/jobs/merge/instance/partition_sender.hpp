@@ -15,10 +15,10 @@ class PartitionSender {
   Async<> run(LogPair logs, Tail tail);
 
  private:
-  void take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
+  bool take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
   Async<> fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
-  Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs);
-  Async<> send(std::span<const Write> run, LogView destination);
+  Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs, bool is_live);
+  Async<std::size_t> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
 
   PartitionState& state_;

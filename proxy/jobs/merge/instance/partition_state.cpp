@@ -38,6 +38,7 @@ CommitDetails PartitionState::current_details() const {
   // The last owner's form counts until its batches are found.
   current.is_joining =
       clusters.config.batches == config::Batches::join || (current.is_joining && writer.is_uncertain());
+  current.is_slow = current.is_slow || writer.is_slow();
   if (auto& history = current.translation; history && batches)
     history->with_ids = history->with_ids | batches->parts_with_ids();
   for (const auto& late : late_batches) current.watches.push_back(late->watch());

@@ -93,6 +93,7 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   details.imported = std::max<std::int64_t>(number("imported"), 0);
   details.imported_at = std::max<std::int64_t>(number("imported_at"), 0);
   details.is_stalled = number("stalled") == 1;
+  details.is_slow = number("slow") == 1;
   return details;
 }
 
@@ -147,6 +148,7 @@ std::string text_of(const CommitDetails& details) {
   if (details.is_stalled) text += " stalled=1";
   if (details.imported_at > 0) fmt::format_to(out, " imported_at={}", details.imported_at);
   if (details.marks.alone() > 0) fmt::format_to(out, " alone={}", details.marks.alone());
+  if (details.is_slow) text += " slow=1";
   return text;
 }
 

@@ -61,6 +61,7 @@ struct CommitDetails {
   std::optional<schemas::History> translation = {};                   // nothing: its records keep their schema ids
   std::int64_t imported = 0;                                          // the position that `import offsets` has set last
   std::int64_t imported_at = 0;  // when the partition began there, in milliseconds since 1970; 0: unknown
+  bool is_slow = false;          // the batches from the position on may arrive with long pauses, as under a quota
 
   bool operator==(const CommitDetails&) const = default;
 };

@@ -8,6 +8,8 @@
 #include "proxy/jobs/merge/model/moves.hpp"
 #include "proxy/jobs/merge/model/origin.hpp"
 #include "proxy/jobs/merge/model/position_store.hpp"
+#include "proxy/jobs/merge/model/run_allowance.hpp"
+#include "proxy/jobs/merge/model/write_rounds.hpp"
 #include "proxy/jobs/merge/schemas/framing.hpp"
 #include "proxy/kafka/client/client.hpp"
 
@@ -22,6 +24,16 @@ std::string merge_group(const std::string& destination_id, const std::string& in
 
 // The instances' consumer group at the source.
 std::string group_of(const config::Merge& config, const std::string& destination_id);
+
+// What the partitions share that one broker of the destination leads.
+struct DestinationBroker {
+  explicit DestinationBroker(Scheduler& scheduler) : rounds(scheduler) {}
+
+  WriteRounds rounds;
+  RunAllowance allowance;
+  Signal finished;                // a run or a single batch
+  bool checks_topic_ids = false;  // in Produce requests, as its last response has shown
+};
 
 // The two clusters of a merge, once both have responded.
 class MergeClusters {
@@ -73,6 +85,9 @@ class MergeClusters {
   const std::unique_ptr<schemas::Translator> translator;  // null without schema registries
 
   const ReplicationContext& context() const { return context_; }
+  DestinationBroker& destination_broker(std::int32_t node) {
+    return destination_brokers_.try_emplace(node, scheduler).first->second;
+  }
   // Waits until the merge and its process have room for a search that fetches so many bytes at a time.
   Async<std::array<Semaphore::Permit, 2>> reserve_for_search(std::size_t bytes);
   // The lower of the merge's own limit and its share of the process's.
@@ -85,6 +100,7 @@ class MergeClusters {
   Semaphore search_turn_{scheduler, 1};
   Semaphore comparisons_;
   ReplicationContext context_;
+  std::map<std::int32_t, DestinationBroker> destination_brokers_;
 };
 
 // -1: unlimited.

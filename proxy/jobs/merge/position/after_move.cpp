@@ -73,7 +73,7 @@ Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::op
     else
       details.marks.add_uncounted(mark);
   };
-  const auto result = co_await recognition.run(details.is_shifted, 0s, found);
+  const auto result = co_await recognition.run(details, found);
   details.offset = result.end;
   takeover.doubt = result.doubt;
 }

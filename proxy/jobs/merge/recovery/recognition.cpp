@@ -12,11 +12,12 @@ namespace proxy {
 using namespace std::chrono_literals;
 
 // A broker still appends the requests that it has received on a connection that is closed. So the search ends only when
-// no further batch has arrived for a second. It waits longer for a run that has timed out, or is seen to trickle in: a
+// no further batch has arrived for a second. It waits longer for a run that was slow, or is seen to trickle in: a
 // quota makes the broker pause between its requests.
-Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration duration, Found found) {
+Async<Recognition::Result> Recognition::run(const CommitDetails& details, Found found) {
   constexpr Scheduler::Duration slow_pause = 15s;
-  Scheduler::Duration pause = duration > 10s ? slow_pause : 1s;
+  const bool is_shifted = details.is_shifted;
+  Scheduler::Duration pause = details.is_slow ? slow_pause : 1s;
   for (bool has_waited = false;; has_waited = true) {
     const auto end = co_await await_replication();
     scan_.extend_to(std::min(end, destination_end_));

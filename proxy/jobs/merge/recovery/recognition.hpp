@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/merge/matching/destination_scan.hpp"
+#include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/merge/recovery/late_batches.hpp"
 #include "proxy/jobs/merge/sending/outgoing_batches.hpp"
 
@@ -34,8 +35,8 @@ class Recognition {
   void restrict_to(std::function<bool(std::int64_t)> is_candidate) { scan_.restrict_to(std::move(is_candidate)); }
   // See DestinationScan. A search that is interrupted resumes behind such batches, so this cannot wait for the result.
   bool is_overtaken() const { return scan_.is_overtaken(); }
-  // `duration`: how long the failed run was in flight.
-  Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
+  // `details` are those with which the batches were sent.
+  Async<Result> run(const CommitDetails& details, Found found);
 
  private:
   Async<std::int64_t> await_replication();

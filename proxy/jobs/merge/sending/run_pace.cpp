@@ -21,7 +21,7 @@ void RunPace::note_run(const Run& run, std::size_t length_max) {
   batch_size_ = run.size / run.length;
   const auto target = std::clamp<Duration>(6 * round_trip(), 500ms, 2s);
   const auto work = std::max<Duration>(run.duration - round_trip(), 1ms);
-  if (run.is_throttled || work > 2 * target) {
+  if (work > 2 * target) {
     length_max_ = std::max<std::size_t>(run.length / 2, 1);
     return;
   }

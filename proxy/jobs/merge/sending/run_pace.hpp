@@ -21,7 +21,6 @@ class RunPace {
   struct Run {
     std::size_t length, size;
     Duration duration;  // until its acknowledgement
-    bool is_throttled;
   };
 
   RunLimit limit() const { return {length_max_, near_size_max * scale()}; }

@@ -238,7 +238,7 @@ Async<> DestinationWriter::produce(const Write& write) {
   if (produced.base_offset == write.from && produced.log_append_time == -1) {
     id_.was_compared();
     acknowledged_at_ = scheduler_.now();
-    if (produced.is_throttled) ++totals_.throttled_batches;
+    if (produced.is_throttled()) ++totals_.throttled_batches;
     co_return;
   }
   era_.reset();

@@ -19,8 +19,10 @@ inline std::string_view error_message_of(const codec::MessageValue& fields) {
   return fields.declares("ErrorMessage") ? fields["ErrorMessage"].text() : "";
 }
 
-inline std::int64_t throttle_time_of(const codec::MessageValue& response) {
-  return response.declares("ThrottleTimeMs") ? response["ThrottleTimeMs"].number : 0;
+inline std::chrono::milliseconds throttle_time_of(const codec::MessageValue& response) {
+  constexpr std::int64_t ms_max = 300'000;
+  const auto ms = response.declares("ThrottleTimeMs") ? response["ThrottleTimeMs"].number : 0;
+  return std::chrono::milliseconds(std::min(ms, ms_max));
 }
 
 // The base of an API whose request carries many items: partitions, topics or groups. Each API adds

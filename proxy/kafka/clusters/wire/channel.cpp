@@ -128,7 +128,6 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   }
 
   asio::awaitable<void> read() {
-    constexpr std::chrono::milliseconds throttle_max = std::chrono::minutes(5);
     // A response's timeout begins when its request is written completely.
     while (in_flight.size() > (is_writing ? 1U : 0U)) {
       const auto size = co_await broker->receive_size();
@@ -144,12 +143,12 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
       check(response);
       response->memory = std::move(memory);
       heard_at = loop.now();
-      const std::chrono::milliseconds throttle(throttle_time_of(response->fields));
+      const auto throttle = throttle_time_of(response->fields);
       in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
       in_flight.pop_front();
       if (throttle.count() <= 0) continue;
       // The broker mutes the connection meanwhile, so the requests in flight must not time out.
-      throttled_until = loop.now() + std::min(throttle, throttle_max);
+      throttled_until = loop.now() + throttle;
       asio::steady_timer timer(loop.io(), throttled_until);
       co_await timer.async_wait(no_throw);
     }

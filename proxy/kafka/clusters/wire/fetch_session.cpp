@@ -23,8 +23,11 @@ void FetchSession::mark_changed(Slot& slot) {
 }
 
 Async<> FetchSession::run() {
+  auto& scheduler = channel_.scheduler();
   while (!slots_.empty()) {
-    co_await channel_.scheduler().sleep(3ms);  // lets records that are produced one by one travel together
+    // Both pauses let records that are produced one by one travel together. The linger counts from the last request, so
+    // it adds nothing to the round trip of a distant broker, or to a request that has waited for its first record.
+    co_await scheduler.sleep_until(std::max(scheduler.now() + 3ms, lingers_until_));
     try {
       co_await exchange();
     } catch (const std::exception&) {
@@ -43,6 +46,7 @@ Async<> FetchSession::exchange() {
   const auto newest = co_await channel_.ready(fetch_call);
   const auto version = std::min(newest, call_->versions.last);
   const auto message = next_message(version);
+  sent_at_ = channel_.scheduler().now();
   auto pending =
       channel_.send(*call_, std::bind_front(&FetchMessage::write, &message), {},
                     std::bind_front(&FetchBudget::admit_response, &budget_, FetchMode::tail, message.size_max));
@@ -117,7 +121,10 @@ void FetchSession::complete(const codec::MessageValue& response, codec::Version 
       auto fetched = read_fetched(*fields, version);
       slot.offsets = Fetched{fetched.high_watermark, fetched.last_stable_offset, fetched.log_start_offset};
       slot.offsets->is_by_topic_id = fetched.is_by_topic_id;
-      if (!fetched.records.empty()) busy_at_ = now;
+      if (!fetched.records.empty()) {
+        busy_at_ = now;
+        lingers_until_ = sent_at_ + linger_;
+      }
       finish(slot, std::move(fetched));
     } else if (!slot.is_changed) {
       std::exchange(slot.promise, std::nullopt)->fail(std::make_exception_ptr(broker_error(code_of(*fields))));

@@ -11,8 +11,9 @@ namespace proxy::kafka {
 // partition completes without records every few seconds, as evidence that its offsets are current.
 class FetchSession {
  public:
-  FetchSession(Endpoint endpoint, ClientOptions options, FetchBudget& budget)
-      : channel_(std::move(endpoint), std::move(options)), budget_(budget) {}
+  // `linger`: see TransportOptions.
+  FetchSession(Endpoint endpoint, ClientOptions options, FetchBudget& budget, Scheduler::Duration linger)
+      : channel_(std::move(endpoint), std::move(options)), budget_(budget), linger_(linger) {}
 
   // Replaces an earlier fetch of the partition.
   Async<Fetched> submit(FetchItem item);
@@ -37,6 +38,7 @@ class FetchSession {
 
   Channel channel_;
   FetchBudget& budget_;
+  Scheduler::Duration linger_;
   const Call* call_ = &fetch_call;
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // of the next request
@@ -47,6 +49,7 @@ class FetchSession {
   std::vector<Slot*> changed_;
   Scheduler::Time busy_at_;  // when records last came, or a partition joined
   Scheduler::Time next_confirmation_;
+  Scheduler::Time sent_at_, lingers_until_;
   Async<> task_;
 };
 

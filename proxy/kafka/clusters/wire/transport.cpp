@@ -13,6 +13,7 @@ class WireTransport final : public Transport {
       : loop_(loop),
         access_(std::move(access)),
         budget_(loop, options.memory_max, options.rate_max, options.shared),
+        linger_(options.linger),
         expectation_(std::make_shared<Expectation>(
             Expectation{options.target, options.listener_of, ClusterPin::of(cluster), cluster.bootstrap_servers})),
         registry_(cluster.schema_registry.empty() ? nullptr : http_registry(loop, cluster)) {}
@@ -24,13 +25,14 @@ class WireTransport final : public Transport {
   SchemaRegistry* schema_registry() const override { return registry_.get(); }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
-    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, expectation_}, *access_, budget_);
+    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, expectation_}, *access_, budget_, linger_);
   }
 
  private:
   EventLoop& loop_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
+  Scheduler::Duration linger_;
   std::shared_ptr<Expectation> expectation_;
   std::unique_ptr<SchemaRegistry> registry_;
 };

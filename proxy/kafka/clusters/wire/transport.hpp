@@ -9,6 +9,8 @@ namespace proxy::kafka {
 struct TransportOptions {
   std::size_t memory_max = 64 << 20;  // bytes
   std::uint64_t rate_max = 0;         // bytes per second; 0: unlimited
+  // The shortest time between a `tail` Fetch request that returns records and the next one to that broker.
+  std::chrono::milliseconds linger = {};
   Target target = Target::brokers;
   // The id of the source cluster whose listener that must be. It outlives the client.
   const std::string* listener_of = nullptr;

@@ -13,11 +13,11 @@ namespace proxy::kafka {
 // *_requests.cpp define the calls.
 class WireBroker final : public Broker {
  public:
-  WireBroker(Endpoint endpoint, const Access& access, FetchBudget& budget)
+  WireBroker(Endpoint endpoint, const Access& access, FetchBudget& budget, Scheduler::Duration linger)
       : endpoint_(std::move(endpoint)),
         access_(access),
         budget_(budget),
-        session_(endpoint_, access.options(read_timeout), budget) {}
+        session_(endpoint_, access.options(read_timeout), budget, linger) {}
 
   Async<Features> features() override;
   Async<FeatureLevels> feature_levels() override;

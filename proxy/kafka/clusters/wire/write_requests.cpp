@@ -43,13 +43,15 @@ struct Produce : Api<Lane::produce, TopicPartition, ProduceItem, Produced> {
   static Results read(const MessageValue& response, const Items& items) {
     std::map<mapping::TopicId, std::string_view> names;
     for (const auto& [partition, item] : items) names[item.topic_id] = partition.topic;
+    const auto throttle_time = throttle_time_of(response);
     Results results;
     for (const auto& topic : response["Responses"].elements) {
-      const std::string name(topic["Name"].bytes.empty() ? names[topic_id_of(topic)] : topic["Name"].text());
+      const bool is_by_id = topic["Name"].bytes.empty();
+      const std::string name(is_by_id ? names[topic_id_of(topic)] : topic["Name"].text());
       for (const auto& fields : topic["PartitionResponses"].elements)
-        results.emplace(TopicPartition{name, int32_of(fields["Index"])},
-                        result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number,
-                                        throttle_time_of(response) > 0}));
+        results.emplace(
+            TopicPartition{name, int32_of(fields["Index"])},
+            result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number, throttle_time, is_by_id}));
     }
     return results;
   }

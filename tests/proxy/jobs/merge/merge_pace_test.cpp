@@ -11,7 +11,7 @@ TEST_CASE("runs grow with the distance, until the broker's work limits them") {
     for (int i = 0; i < 2; ++i) pace.note_round_trip(round_trip);
     for (int i = 0; i < 10; ++i) {
       const auto length = pace.limit().length;
-      pace.note_run({length, 100 * length, round_trip + static_cast<std::int64_t>(length) * per_batch, false}, length);
+      pace.note_run({length, 100 * length, round_trip + static_cast<std::int64_t>(length) * per_batch}, length);
     }
     return pace;
   };
@@ -21,9 +21,6 @@ TEST_CASE("runs grow with the distance, until the broker's work limits them") {
   CHECK((length >= 8998 && length <= 9002));
   CHECK(settle(300ms, 200us).fetch_size() >= 900'000);
   CHECK(settle(300ms, 1s).limit().length <= 2);
-  auto throttled = settle(300ms, 10us);
-  throttled.note_run({1000, 100'000, 310ms, true}, 32'000);
-  CHECK(throttled.limit().length == 500);
 }
 
 TEST_CASE("small batches share their round trips to a distant destination") {
@@ -71,6 +68,51 @@ TEST_CASE("idle topics are judged in turns, and one with records at once") {
   REQUIRE(pair.run_until([&] { return have_followed("t42"); }, 12s));
   CHECK(std::ranges::count_if(pair.a.topics(), have_followed) < 50);
   CHECK(pair.run_until([&] { return std::ranges::count_if(pair.a.topics(), have_followed) == 100; }, 2min));
+}
+
+TEST_CASE("a partition waits for those that prepare for the same broker, but not for long or at a distance") {
+  memory::Clock clock(1);
+  proxy::WriteRounds rounds(clock);
+  auto slow = rounds.join();
+  const auto distant = rounds.await_others(rounds.join(), 60ms);
+  auto waiting = rounds.await_others(rounds.join(), 1ms);
+  clock.run_for(5ms);
+  CHECK(distant.is_done());
+  CHECK(!waiting.is_done());
+  if (GENERATE(true, false))
+    slow.reset();
+  else
+    clock.run_for(proxy::WriteRounds::wait_max);
+  clock.run_for(1us);
+  CHECK(waiting.is_done());
+}
+
+TEST_CASE("a partition that has paused is written together with a busy one, and checked first before Kafka 4.1") {
+  const bool is_old = GENERATE(true, false);
+  const memory::Options one_broker{.brokers = 1};
+  Merging pair(one_broker, is_old ? memory::as_kafka_3_9(one_broker) : one_broker);
+  const TopicPartition quiet{"orders", 1};
+  pair.a.create_topic("orders", 2, 1);
+  pair.network.latency_min = pair.network.latency_max = 1ms;
+  pair.start_merge();
+  pair.run_for(40s);
+  pair.write_batches(pair.a, quiet, 1);
+  for (int i = 0; i < 10; ++i) {
+    pair.write_batches(pair.a, orders, 1);
+    pair.run_for(50ms);
+  }
+  int checks = 0;
+  std::vector<memory::Time> sent_at;
+  pair.mirror->faults->on_run = [&](std::size_t, memory::Time) { sent_at.push_back(pair.clock.now()); };
+  pair.mirror->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    checks += api == "ListOffsets" ? 1 : 0;
+    return memory::Fault::none;
+  };
+  for (const auto& partition : {orders, quiet}) pair.write_batches(pair.a, partition, 1);
+  pair.run_for(10ms);
+  REQUIRE(sent_at.size() == 2);
+  CHECK(sent_at[0] == sent_at[1]);
+  CHECK(checks == (is_old ? 1 : 0));
 }
 
 TEST_CASE("slow runs are followed by single batches, unless the distance explains them") {

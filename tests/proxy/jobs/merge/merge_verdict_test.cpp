@@ -72,11 +72,12 @@ TEST_CASE("status notices the stall of an instance that does not commit it, as o
 TEST_CASE("a merge that a quota slows names the quota, and not its small batches") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);
-  pair.write_batches(pair.a, orders, 300);
+  pair.write_batches(pair.a, orders, 1000);
   pair.network.latency_min = pair.network.latency_max = 150ms;
   pair.start_merge();
-  pair.mirror->faults->is_throttled = true;
-  REQUIRE(pair.run_until([&] { return merged_keys(pair.b, orders).size() > 60; }, 3min));
+  pair.b.producer_byte_rate = 100;
+  pair.run_for(90s);
+  REQUIRE(merged_keys(pair.b, orders).size() < 500);
   CHECK(pair.status_codes() == Codes{"throttled"});
 }
 

@@ -51,6 +51,15 @@ class Instance {
     return status;
   }
 
+  Async<bool> stop() {
+    is_stopping_ = true;
+    task_ = {};
+    const auto is_finished = co_await finish(MirrorOutcome::running);
+    if (group_ != nullptr) commit_positions();
+    leave();
+    co_return is_finished;
+  }
+
  private:
   Async<> connect() {
     for (const auto deadline = world_.clock.now() + proxy::stall_max;;) {
@@ -85,12 +94,18 @@ class Instance {
     } catch (const std::runtime_error& error) {
       world_.note(std::string("mirror failed: ") + error.what());
     }
-    if (engine_) {
-      co_await engine_->close();
-      const bool is_finished = co_await engine_->finish(outcome);
-      if (!is_finished) outcome = MirrorOutcome::failed;
-    }
-    outcome_ = outcome;
+    const bool is_finished = co_await finish(outcome);
+    outcome_ = is_finished ? outcome : MirrorOutcome::failed;
+    leave();
+  }
+
+  Async<bool> finish(MirrorOutcome outcome) {
+    if (!engine_) co_return true;
+    co_await engine_->close();
+    co_return co_await engine_->finish(outcome);
+  }
+
+  void leave() {
     tending_ = {};
     membership_ = {};
     if (group_ != nullptr) group_->members.erase(id_);
@@ -134,6 +149,14 @@ class Instance {
       cluster.set_members(name, {});
   }
 
+  // librdkafka sends heartbeats while a revocation blocks the member.
+  Async<> send_heartbeats() {
+    for (;;) {
+      co_await world_.clock.sleep(1s);
+      if (is_up(*route_.from) && group_->members.contains(id_)) group_->members.at(id_).seen_at = world_.clock.now();
+    }
+  }
+
   Async<> take_part() {
     for (std::set<TopicPartition> owned;;) {
       co_await world_.clock.sleep(owned.empty() ? 200ms : 1000ms);
@@ -149,11 +172,12 @@ class Instance {
       if (is_new)
         world_.network.adopt(expire(world_, *group_, *route_.from, group_name_, id_, route_.copy().session_timeout));
 
-      const auto wanted = is_new ? std::set<TopicPartition>() : share();
+      const auto wanted = is_stopping_ ? owned : is_new ? std::set<TopicPartition>() : share();
       std::vector<TopicPartition> revoked, assigned;
       std::ranges::set_difference(owned, wanted, std::back_inserter(revoked));
       if (!revoked.empty()) {
         auto closing = engine_->revoke(revoked, [this] { commit_positions(); });
+        const auto heartbeats = send_heartbeats();
         co_await closing;
         for (const auto& partition : revoked) owned.erase(partition);
         if (group_->members.contains(id_)) group_->members.at(id_).partitions = owned;
@@ -183,6 +207,7 @@ class Instance {
   World& world_;
   const Route& route_;
   bool is_once_;
+  bool is_stopping_ = false;
   std::uint64_t id_;
   std::unique_ptr<proxy::Job> job_;
   Clients clients_;
@@ -207,6 +232,7 @@ class Service final : public MirrorProcess {
     const std::chrono::system_clock::time_point now(std::chrono::milliseconds(clock_.timestamp()));
     proxy::add_copy(metrics.families, route_.copy(), status(), now);
   }
+  Async<bool> stop() override { return instance_->stop(); }
 
  private:
   Async<> run(World& world, bool is_once) {

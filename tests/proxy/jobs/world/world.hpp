@@ -87,6 +87,8 @@ class MirrorProcess : public Process {
  public:
   virtual proxy::MirrorStatus status() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
+  // As after SIGTERM. Returns whether the process would exit with 0.
+  virtual Async<bool> stop() = 0;
 };
 
 class CommandProcess : public Process {

@@ -2,6 +2,7 @@
 #include "tests/proxy/jobs/merge/simulation/events.hpp"
 #include "tests/proxy/jobs/merge/simulation/following.hpp"
 #include "tests/proxy/jobs/merge/simulation/group_audit.hpp"
+#include "tests/proxy/jobs/merge/simulation/quota.hpp"
 #include "tests/proxy/jobs/merge/simulation/replacement.hpp"
 
 namespace standby {
@@ -56,6 +57,7 @@ RunResult run_shared_topic(std::uint64_t seed) {
     audit_group_moves(hub);
     cause_mishap(hub, seed);
     replace_foreign_copier(world);
+    if (seed % 4 == 0) stop_under_quota(world);
   });
 }
 

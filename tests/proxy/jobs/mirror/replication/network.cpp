@@ -117,7 +117,7 @@ kafka::Produced serve_produce(World& world, Leader leader, const Landing& landin
     refuse(invalid_record);
   }
   auto produced = append(world, landing);
-  produced.is_throttled = world.options.has_quota;
+  produced.throttle_time = std::chrono::milliseconds(world.options.has_quota ? 1 : 0);
   return produced;
 }
 
