@@ -73,7 +73,7 @@ std::string Cluster::grant_advice(const Grant& grant) const {
 }
 
 Cluster::Known& Cluster::known(const config::HostPort& address) {
-  auto& entry = brokers_[to_string(address)];
+  auto& entry = brokers_[{address.port, address.host}];
   if (!entry.broker) entry.broker = transport_->broker(address, metadata_.cluster_id);
   return entry;
 }
@@ -155,8 +155,8 @@ void Cluster::choose_controller() {
 
 void Cluster::update(Metadata response, bool has_all_topics) {
   if (response.brokers.empty()) throw Error(Code::no_response, "the broker has no metadata yet");
-  std::set<std::string> addresses;
-  for (const auto& [node, address] : response.brokers) addresses.insert(to_string(address));
+  std::set<std::pair<std::uint16_t, std::string>> addresses;
+  for (const auto& [node, address] : response.brokers) addresses.emplace(address.port, address.host);
   std::erase_if(brokers_, [&](const auto& entry) {
     return !addresses.contains(entry.first) && entry.second.broker.use_count() == 1;
   });

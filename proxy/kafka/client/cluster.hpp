@@ -85,7 +85,7 @@ class Cluster {
   bool uses_iam_;
   Metadata metadata_;
   std::set<std::int32_t> avoided_controllers_;
-  std::map<std::string, Known> brokers_;                              // by address
+  std::map<std::pair<std::uint16_t, std::string>, Known> brokers_;    // by port and host
   std::optional<std::set<std::string>> stale_topics_{std::in_place};  // of the next refresh; none: all
   Coalesced<Nothing> refresh_;
 };

@@ -15,6 +15,7 @@ from tests.bench.mirror.metered_cluster import REQUESTS, MeteredCluster
 from tests.bench.mirror.mirrors import DefaultMirrorMaker, Mirror, MirrorMaker
 from tests.bench.mirror.rounds import Figures
 from tests.end_to_end import kafka
+from tests.support import mirrorpid
 
 _SHAPE = BatchShape(records=2, key_bytes=20, value_bytes=260)
 FEW_PARTITIONS = Traffic(partitions=24, producers=20, interval_ms=96, batches=24, shape=_SHAPE)
@@ -24,6 +25,7 @@ _WARM_UP_SECONDS, _SETTLE_SECONDS, _COST_SECONDS, _DELAY_SECONDS = 100, 4, 10, 4
 _LAG_SECONDS_MAX = 0.5  # of traffic, for a copier that keeps up
 _RATE_TOLERANCE = 0.1
 _CHECKED_BATCHES = 1000
+_PATIENT = "mirrorpid, join, linger 100 ms"
 _PARTS = ("copier", "source", "destination")
 _serials = itertools.count()
 
@@ -147,6 +149,7 @@ class _Run:
 
 def _programs(bench: Harness) -> list[_Program]:
     programs: list[_Program] = [_NoCopier(), *mergers.join_and_keep("merged.")]
+    programs.append(mergers.OneFile(_PATIENT, "merged.", mirrorpid.program(), batches="join", linger="100ms"))
     for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
         programs += [DefaultMirrorMaker(worker), DefaultMirrorMaker(worker, linger_ms=20)]
     return bench.chosen([*programs, Loop(), Loop("linger 20 ms", linger="20ms")])

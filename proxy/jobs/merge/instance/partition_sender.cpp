@@ -74,10 +74,12 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
     }
     if (state_.progress.source_end_age() > 2 * kafka::idle_fetch_interval) co_await state_.note_source_end(logs.source);
     const bool is_live = queue.is_idle() && take_slice(reader, queue, logs.source);
-    if (queue.is_idle())
+    if (queue.is_idle()) {
       co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));
-    else
+    } else {
       co_await copy_run(reader, queue, lag, logs, is_live);
+      if (queue.is_sent()) finish_slice(queue);
+    }
     state_.details.withheld += state_.batches->take_withheld(state_.progress.status().position);
     if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
     if (lag.cause() != state_.findings.condition())
@@ -103,6 +105,13 @@ bool PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
   return slice->to >= slice->fetched.last_stable_offset;
 }
 
+// The position also passes the markers and aborted records behind the last batch.
+void PartitionSender::finish_slice(BatchQueue& queue) {
+  const auto end = queue.finish();
+  state_.progress.advanced(end.position);
+  state_.epoch = end.source_epoch;
+}
+
 Async<> PartitionSender::fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source) {
   co_await queue.fill(limit);
   if (!queue.is_short_of(limit) || !reader.has_slice()) co_return;
@@ -123,12 +132,7 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
     co_await schema_wait_.begin(*record, state_.progress.status().position);
     co_return;
   }
-  if (candidates.empty()) {
-    const auto end = queue.finish();
-    state_.progress.advanced(end.position);
-    state_.epoch = end.source_epoch;
-    co_return;
-  }
+  if (candidates.empty()) co_return;
   co_await checkpointer_.await_steps();
   const auto joinable = state_.clusters.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
   const auto began_at = state_.scheduler.now();

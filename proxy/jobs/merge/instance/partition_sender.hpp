@@ -16,6 +16,7 @@ class PartitionSender {
 
  private:
   bool take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
+  void finish_slice(BatchQueue& queue);
   Async<> fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
   Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs, bool is_live);
   Async<std::size_t> send(std::span<const Write> run, LogView destination);

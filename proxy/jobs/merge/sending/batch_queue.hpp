@@ -24,10 +24,12 @@ class BatchQueue {
 
   // Prepares batches up to the limit. An error comes only when the batches before it are sent.
   Async<> fill(RunLimit limit);
-  // Empty after fill(): the next record is untranslatable(), or else all is sent, and finish() makes the queue idle.
+  // Empty after fill(): the next record is untranslatable(), or else the queue is_sent().
   std::span<const Write> next_run(RunLimit limit) const;
   std::optional<Untranslatable> untranslatable() const { return plan_ ? plan_->untranslatable() : std::nullopt; }
   void remove(std::size_t count);
+  bool is_sent() const { return !plan_ && !error_ && waiting_.empty(); }
+  // Makes a queue idle that is_sent().
   End finish() { return *std::exchange(end_, std::nullopt); }
 
  private:
