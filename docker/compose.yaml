@@ -87,8 +87,8 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # Longer than the 30 s in which mirrorpid answers what is in flight.
-    stop_grace_period: 40s
+    # Longer than the 30 s in which mirrorpid answers what is in flight, and the 40 s that a merge can need.
+    stop_grace_period: 75s
 
   prometheus:
     image: prom/prometheus:v3.5.0

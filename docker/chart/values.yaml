@@ -34,8 +34,8 @@ resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 896Mi}
 
-# More than limits.drain_timeout (30 s) and the pause of 5 s before it.
-terminationGracePeriodSeconds: 45
+# More than the pause of 5 s, the 40 s that merges can need, and limits.drain_timeout (30 s), which can follow them.
+terminationGracePeriodSeconds: 80
 
 podDisruptionBudget:
   maxUnavailable: 1

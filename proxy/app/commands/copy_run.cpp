@@ -224,6 +224,8 @@ CopyResult run_copy(CopyCommand& command, config::Copy& copy, const std::functio
     }
     cause = watch_run(*runner, files, signals, has_failed);
   }
+  // A quota can make the stop long, and a second signal would cut it short.
+  if (cause == RunEnd::signal) log::info("stopping: waiting for writes in flight", {{"mirror", copy.name}});
   sigdelset(&signals, SIGHUP);
   end_at_once_when_asked_again(signals, "writes in flight are checked at the next start",
                                cause == RunEnd::signal ? 1 : 2);

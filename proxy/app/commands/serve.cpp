@@ -34,7 +34,8 @@
 namespace proxy {
 namespace {
 
-constexpr std::chrono::seconds stop_reserve{30};
+// Merges can need 40 s to stop, and those that use a listener of this process stop before the drain begins.
+constexpr std::chrono::seconds stop_reserve{45};
 
 // What the program sends itself when the admin endpoint is asked for a drain. Not SIGTERM: whoever asked and then sends
 // that has not asked twice.

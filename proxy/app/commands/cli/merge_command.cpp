@@ -20,7 +20,7 @@ std::vector<Option> merge_options() {
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
       {"--batches", "keep|join", "Join small batches, which is faster and loses their producers' IDs (default: keep)"},
-      {"--linger", "DURATION", "Once caught up, fetch new records from a broker at most this often (default: 20ms)"},
+      {"--linger", "DURATION", "Once caught up, fetch from a broker at most this often (0 to 1s; default: 20ms)"},
       {"--origin-header", "NAME", "Add this header, with the source's ID, to each record that lacks it"},
       {"--pipelining", "on|off", "Send small batches in runs, all but the last with acks=0 (default: on)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},

@@ -21,7 +21,9 @@ std::optional<Finding> slowness(const MergeClusters& clusters, const FindingType
         Severity::warning,
         {},
         "it is behind, because a quota at the destination throttles it",
-        "Raise producer_byte_rate, consumer_byte_rate or request_percentage for the merge's user or client id there"};
+        fmt::format("Raise producer_byte_rate, consumer_byte_rate or request_percentage for the merge's user or client "
+                    "id there. Small batches need fewer requests if {} is join",
+                    clusters.setting("batches"))};
   return Finding{cause,
                  Severity::warning,
                  {},

@@ -6,6 +6,7 @@
 
 #include "mapping/cluster_id.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/first_contact.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
 #include "proxy/kafka/clusters/wire/api.hpp"
@@ -147,6 +148,10 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
       in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
       in_flight.pop_front();
       if (throttle.count() <= 0) continue;
+      // Jobs notice a quota by their responses, and get none during such a pause.
+      if (throttle >= std::chrono::seconds(30))
+        log::warn("a quota at the broker pauses a connection. Raise the quota; only a restart ends this pause early",
+                  {{"broker", name}, {"seconds", std::to_string(throttle.count() / 1000)}});
       // The broker mutes the connection meanwhile, so the requests in flight must not time out.
       throttled_until = loop.now() + throttle;
       asio::steady_timer timer(loop.io(), throttled_until);
