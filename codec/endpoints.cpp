@@ -114,8 +114,8 @@ class Rewriter {
     if (are_controllers_) return true;
     // Nobody has no address, and one that came all the same is a broker's own.
     const bool is_nobody = is_coordinator_ && id < 0;
-    const auto* endpoint = is_nobody ? nullptr : advertise_(id);
-    if (endpoint == nullptr && !is_nobody) {
+    const auto endpoint = is_nobody ? std::nullopt : advertise_(id);
+    if (!endpoint && !is_nobody) {
       edits_.nodes_left_out.push_back(id);
       if (!is_coordinator_) return false;
       replace(node_.id_bytes, Writer(is_flexible_).integer(std::int32_t{-1}).data());

@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,7 +19,7 @@ struct Endpoint {
 };
 
 // Where clients reach a node; nothing: they cannot.
-using Advertise = std::function<const Endpoint*(std::int32_t node_id)>;
+using Advertise = std::function<std::optional<Endpoint>(std::int32_t node_id)>;
 
 struct EndpointEdits {
   std::vector<Splice> splices;               // none: the frame stays as it is

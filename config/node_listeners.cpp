@@ -1,12 +1,39 @@
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 
 #include "config/config.hpp"
+#include "config/server_names.hpp"
 
 namespace config {
+namespace {
+
+// A wildcard in `server_names` does not count, because it can also cover the brokers' own names.
+bool is_served_name(const Source& source, const HostPort& address) {
+  const auto& pattern = source.nodes.by_name;
+  if (!pattern || !source.tls || (address.port != pattern->port && address.port != source.listen.port)) return false;
+  const auto host = canonical_host(address.host);
+  return names_overlap(pattern->host, host) ||
+         std::ranges::any_of(source.tls->server_names, [&](const auto& name) { return canonical_host(name) == host; });
+}
+
+}  // namespace
+
+std::optional<HostPort> advertised_address(const Source& source, std::int32_t node_id) {
+  const auto& nodes = source.nodes;
+  if (node_id < 0) return std::nullopt;
+  if (nodes.by_name)
+    return HostPort{boost::replace_first_copy(nodes.by_name->host, node_placeholder, std::to_string(node_id)),
+                    nodes.by_name->port};
+  if (const auto mapped = nodes.map.find(node_id); mapped != nodes.map.end()) return mapped->second.advertise;
+  const auto index = node_id - nodes.first_node_id;
+  if (!nodes.map.empty() || index < 0 || index >= nodes.count) return std::nullopt;
+  return HostPort{nodes.advertise, static_cast<std::uint16_t>(nodes.first_port + index)};
+}
 
 std::vector<NodeListener> node_listeners(const Source& source) {
   const Nodes& nodes = source.nodes;
   std::vector<NodeListener> listeners;
+  if (nodes.by_name) return listeners;
   listeners.reserve(nodes.map.empty() ? static_cast<std::size_t>(nodes.count) : nodes.map.size());
   for (const auto& [node_id, node] : nodes.map) {
     listeners.push_back({node_id, {source.listen.host, node.listen_port}, node.advertise});
@@ -26,7 +53,8 @@ bool is_listener(const Source& source, const HostPort& address) {
     const bool is_this_machine = hosts_overlap(address.host, "localhost") || address.host.starts_with("127.");
     return is_wildcard(bound.host) ? is_this_machine : hosts_overlap(bound.host, address.host);
   };
-  return is_here(source.listen) || std::ranges::any_of(node_listeners(source), [&](const NodeListener& node) {
+  return is_here(source.listen) || is_served_name(source, address) ||
+         std::ranges::any_of(node_listeners(source), [&](const NodeListener& node) {
            return is_here(node.bind) || node.advertise == address;  // also where something else stands between
          });
 }

@@ -14,6 +14,8 @@ bool meet(int a_first, int a_last, int b_first, int b_last) {
 }
 
 bool bind_the_same(const PortRange& a, const PortRange& b) {
+  if (a.is_shared && b.is_shared && (a.host == b.host || canonical_host(a.host) == canonical_host(b.host)))
+    return false;
   return meet(a.first_port, a.last_port, b.first_port, b.last_port) && !a.host.empty() && !b.host.empty() &&
          hosts_overlap(a.host, b.host);
 }

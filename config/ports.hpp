@@ -16,6 +16,7 @@ struct PortRange {
   int advertised_first_port = 0;  // as many ports follow
   std::string label;              // for messages; holds nothing secret
   Place place;
+  bool is_shared = false;  // with the other sources that are chosen by name at this very address
 };
 
 // All ports of a configuration. That no two share one must be seen here: the sockets are opened so that several may

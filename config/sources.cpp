@@ -7,6 +7,7 @@
 
 #include "config/fingerprint.hpp"
 #include "config/identify.hpp"
+#include "config/shared_ports.hpp"
 #include "config/tls.hpp"
 
 namespace config {
@@ -102,20 +103,26 @@ void read_node_map(Reader& reader, const Entry& entry, Source& source, Ports& po
   }
 }
 
-void read_nodes(Reader& reader, const Entry& entry, Source& source, Ports& ports) {
+// Returns whether the nodes are meant to be reached by name, also if that name is wrong.
+bool read_nodes(Reader& reader, const Entry& entry, Source& source, Ports& ports) {
   source.nodes_place = entry.key->place;
   const Section section(reader, *entry.value, entry.key->place,
                         {"advertise", "first_port", "first_node_id", "count", "map"});
+  if (advertises_by_name(reader, section)) {
+    read_named_nodes(reader, section, source);
+    return true;
+  }
   const Entry* map = section.find("map");
   if (!map) {
     if (entry.value->kind == YamlNode::Kind::mapping) read_consecutive_nodes(reader, section, source, ports);
-    return;
+    return false;
   }
   for (const Entry& other : section.entries()) {
     if (&other == map) continue;
     reader.complain(other.key->place, fmt::format("'{}' cannot stand beside 'map'", other.key->text));
   }
   read_node_map(reader, *map, source, ports);
+  return false;
 }
 
 // An address, or a network as 10.1.0.0/16.
@@ -149,6 +156,7 @@ std::vector<Network> read_networks(Reader& reader, const Section& section, std::
 ProxyProtocol read_proxy_protocol(Reader& reader, const Entry& entry) {
   using Version = ProxyProtocol::Version;
   ProxyProtocol protocol;
+  protocol.place = entry.key->place;
   const Section section(reader, *entry.value, entry.key->place, {"accept_from", "send"});
   protocol.accept_from = read_networks(reader, section, "accept_from");
   section.read("send", protocol.send, [](std::string_view text) {
@@ -216,12 +224,15 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
     source.region = region;
     source.region_place = text->place;
   }
-  if (const auto text = section.read_required("listen", source.listen, parse_host_port)) {
-    source.listen_place = text->place;
+  const auto listen = section.read_required("listen", source.listen, parse_host_port);
+  const Entry* nodes = section.require("nodes");
+  const bool is_shared = nodes != nullptr && read_nodes(reader, *nodes, source, ports);
+  if (listen) {
+    source.listen_place = listen->place;
     const int port = source.listen.port;
-    ports.add({source.listen.host, port, port, {}, 0, "listen " + in_quotes(text->written), text->place});
+    ports.add(
+        {source.listen.host, port, port, {}, 0, "listen " + in_quotes(listen->written), listen->place, is_shared});
   }
-  if (const Entry* nodes = section.require("nodes")) read_nodes(reader, *nodes, source, ports);
   if (const Entry* tls = section.find("tls")) source.tls = read_listener_tls(reader, *tls);
   read_access(reader, section, source);
   section.read("transactions", source.transactions, [](std::string_view text) {
@@ -246,6 +257,7 @@ std::vector<Source> read_sources(Reader& reader, const Entry& entry, Ports& port
   for (const YamlNodePtr& item : entry.value->items) {
     sources.push_back(read_source(reader, *item, names, cluster_ids, ports, need));
   }
+  check_named_sources(reader, sources);
   return sources;
 }
 

@@ -91,6 +91,7 @@ ListenerTls read_listener_tls(Reader& reader, const Entry& entry) {
     if (auto name = reader.read(*item, parse_server_name)) {
       if (name->value.find('.') == std::string::npos)
         reader.warn(item->place, "Java clients send no server name without a dot, so by this one they cannot connect");
+      tls.server_name_places.push_back(item->place);
       tls.server_names.push_back(std::move(name->value));
     }
   return tls;

@@ -18,13 +18,15 @@ struct MappedNode {
 };
 
 // Which nodes of the cluster have a listener, and under which address clients are told to find it: either those from
-// first_node_id on, at the ports from first_port on, or those of the map. A node of neither is out of range.
+// first_node_id on, at the ports from first_port on, or those of the map. A node of neither is out of range. With
+// `by_name`, every node is reached at the source's own port instead.
 struct Nodes {
   std::string advertise;  // a host alone
   std::uint16_t first_port = 0;
   std::int32_t first_node_id = 0;
   std::int32_t count = 100;
   std::map<std::int32_t, MappedNode> map;  // by node id; not empty: the four above mean nothing
+  std::optional<HostPort> by_name;  // its host has {node}: see server_names.hpp. Set: the five above mean nothing
 };
 
 // TLS of what clients connect to. An empty name: not given.
@@ -34,6 +36,7 @@ struct ListenerTls {
   std::string client_ca_file;  // empty: clients need no certificate
   // Which names clients must ask for (SNI); a leading "*." stands for one label. Empty: they may ask for any, or none.
   std::vector<std::string> server_names;
+  std::vector<Place> server_name_places;
   Place place;  // of the key `tls`
 };
 
@@ -44,6 +47,7 @@ struct ProxyProtocol {
 
   std::vector<Network> accept_from = {};  // who puts it before each connection; none: nobody does
   Version send = Version::none;           // to the brokers
+  std::optional<Place> place = {};        // of the key
 };
 
 // How a listener tells its clients' users. Exactly one of the three is given.
@@ -86,7 +90,7 @@ struct Source {
   Place cluster_id_place;         // of the value, as the two below
   Place region_place;
   Place listen_place;
-  Place nodes_place;  // of the key `nodes`
+  Place nodes_place;  // of the key `nodes`, or of an `advertise` with {node}
 };
 
 // What one node of the cluster gets: a socket, and the address that stands in responses in place of the node's own.
@@ -96,8 +100,11 @@ struct NodeListener {
   HostPort advertise;
 };
 
-// All of a source's nodes, by ascending id, bound on the host of its `listen`.
+// All of a source's nodes that have a port of their own, by ascending id, bound on the host of its `listen`.
 std::vector<NodeListener> node_listeners(const Source& source);
+
+// The address that clients are told for a node. Nothing: they cannot reach it.
+std::optional<HostPort> advertised_address(const Source& source, std::int32_t node_id);
 
 // Whether an address that is meant to be a broker's is one of the source's own listeners, as far as names tell, or one
 // by which clients are told to find them.

@@ -33,11 +33,17 @@ def records(size):
     return kafka_batch.build([(b"key", os.urandom(max(1, size - 80)))], producer_id=5, producer_epoch=0, base_sequence=0)
 
 
-def produce(partitions, size):
+def produce(partitions, size, acks=0):
     one = records(size)  # the checksum takes plain Python a while
     data = [{"index": index, "records": one} for index in range(partitions)]
-    body = {"acks": 0, "topic_data": [{"name": "orders", "partition_data": data}]}
-    return kafka_wire.request_frame("Produce", 9, 1, body, "bench")
+    body = {"acks": acks, "topic_data": [{"name": "orders", "partition_data": data}]}
+    return kafka_wire.request_frame("Produce", 9, 2 if acks else 1, body, "bench")  # the sink responds to the id 2
+
+
+def acknowledged(name, partitions, size):
+    data = [{"index": index} for index in range(partitions)]
+    response = kafka_wire.response_frame("Produce", 9, 0, {"responses": [{"name": "orders", "partition_responses": data}]})
+    return Shape(f"Produce with responses, {name}", "ask", produce(partitions, size, acks=1), response)
 
 
 def fetched(partitions, size):
@@ -67,6 +73,9 @@ def shapes():
         Shape("Produce, 1 batch of 1 MB", "push", produce(1, 1_000_000)),
         Shape("Produce, 1,000 batches of 1 KB", "push", produce(1000, 1000)),
         Shape("Produce, 10 batches of 100 B", "push", produce(10, 100) * 100),
+        acknowledged("1 batch of 100 KB", 1, 100_000),
+        acknowledged("1,000 batches of 1 KB", 1000, 1000),
+        acknowledged("10 batches of 100 B", 10, 100),
         Shape("requests of 300 B, one at a time", "ask", OPAQUE, b"-"),
         Shape("Fetch, answers of 1 MB", "ask", fetch, fetched(1, 1_000_000)),
         Shape("Fetch, answers of 1,000 times 1 KB", "ask", fetch, fetched(1000, 1000)),

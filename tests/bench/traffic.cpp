@@ -181,6 +181,7 @@ bool answer_login(Connection& proxy, std::array<char, 12>& head, std::vector<cha
 
 void serve(std::unique_ptr<Connection> client, std::string answer) {
   constexpr char produce = 0, fetch = 1, api_versions = 18;
+  constexpr std::uint32_t acknowledged = 2;  // the correlation id of measure.py's Produce requests that want a response
   std::array<char, 12> head;
   std::vector<char> buffer(256 << 10);
   std::string brief("\0\0\0\x08\0\0\0\0\0\0\0\0", 12);  // a correlation id and four bytes
@@ -188,9 +189,9 @@ void serve(std::unique_ptr<Connection> client, std::string answer) {
     const bool is_of_proxy = head[5] == api_versions && head[7] == 0 && std::string_view(&buffer[2], 9) == "mirrorpid";
     if (is_of_proxy && answer_login(*client, head, buffer)) continue;
     if (answer.empty()) return client->drain();
-    if (head[5] == produce) continue;
+    if (head[5] == produce && number(&head[8]) != acknowledged) continue;
     if (head[5] == api_versions) continue;  // librdkafka aborts on a malformed response
-    auto& reply = head[5] == fetch ? answer : brief;
+    auto& reply = head[5] == fetch || head[5] == produce ? answer : brief;
     std::memcpy(&reply[4], &head[8], 4);  // the correlation id
     if (!client->write(reply.data(), reply.size())) return;
   }

@@ -15,7 +15,7 @@ namespace codec {
 
 using support::Bytes;
 
-// What clients are told of each node. The endpoints stay where they are, as `Advertise` has to promise.
+// What clients are told of each node.
 class Nodes {
  public:
   explicit Nodes(std::map<std::int32_t, Endpoint> endpoints) : endpoints_(std::move(endpoints)) {}
@@ -23,7 +23,7 @@ class Nodes {
   Advertise advertise() const {
     return [this](std::int32_t node) {
       const auto found = endpoints_.find(node);
-      return found == endpoints_.end() ? nullptr : &found->second;
+      return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
     };
   }
 

@@ -35,13 +35,13 @@ class Expected {
         node_ = std::to_integer<std::int32_t>(value[3]);
         break;
       case Role::host:
-        if (const auto* endpoint = advertised()) {
+        if (const auto endpoint = advertised()) {
           const auto host = std::as_bytes(std::span(endpoint->host));
           value.assign(host.begin(), host.end());
         }
         break;
       case Role::port:
-        if (const auto* endpoint = advertised()) {
+        if (const auto endpoint = advertised()) {
           std::ranges::fill(value, std::byte{0});
           store(std::span(value).last(2), boost::endian::big_uint16_t(endpoint->port));
         }
@@ -50,11 +50,13 @@ class Expected {
     }
   }
 
-  const Endpoint* advertised() const { return is_rewritten_ && endpoint_type_ != 2 ? advertise_(node_) : nullptr; }
+  std::optional<Endpoint> advertised() const {
+    return is_rewritten_ && endpoint_type_ != 2 ? advertise_(node_) : std::nullopt;
+  }
 
   bool keeps(Role role) const {
     if (role != Role::endpoints || !is_rewritten_ || endpoint_type_ == 2) return true;
-    return advertise_(node_) != nullptr;
+    return advertise_(node_).has_value();
   }
 
   Advertise advertise_;

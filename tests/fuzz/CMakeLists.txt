@@ -22,7 +22,7 @@ endfunction()
 add_fuzz_targets(codec_fuzz_targets NAMES api_versions endpoints record_reader walker LINKS codec test_support)
 add_fuzz_targets(program_fuzz_targets
   NAMES client_file configuration conversion greeting jaas key_store proxy_header rebuild requests responses
-        state_records switch_journal token_response
+        server_names state_records switch_journal token_response
   LINKS conversion filters kafka switching)
 
 if(BUILD_TESTING)

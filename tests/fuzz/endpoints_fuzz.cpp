@@ -19,20 +19,20 @@ using Kind = codec::Walker::Step::Kind;
 codec::Advertise advertise(std::uint8_t known) {
   static const std::array<Endpoint, 4> endpoints{
       Endpoint{"proxy.example.org", 19090}, {"p", 1}, {"2001:db8::1", 65535}, {std::string(200, 'h'), 443}};
-  return [known](std::int32_t node) -> const Endpoint* {
+  return [known](std::int32_t node) {
     const auto kind = static_cast<std::size_t>(node) % 8;
-    return (known >> kind & 1) ? &endpoints[kind % endpoints.size()] : nullptr;
+    return (known >> kind & 1) ? std::optional(endpoints[kind % endpoints.size()]) : std::nullopt;
   };
 }
 
 // Every host in an array of nodes is the one that its node is advertised by.
 void require_advertised(const support::Trace& trace, const codec::Advertise& advertise) {
-  const Endpoint* endpoint = nullptr;
+  std::optional<Endpoint> endpoint;
   for (const auto& step : trace.steps) {
     if (step.role == Role::node_id && step.kind == Kind::field)
       endpoint = advertise(codec::load<boost::endian::big_int32_t>(step.value));
     if (step.role != Role::host) continue;
-    require(endpoint != nullptr, "a node without an endpoint is left out");
+    require(endpoint.has_value(), "a node without an endpoint is left out");
     require(std::ranges::equal(step.value, std::as_bytes(std::span(endpoint->host))), "no other address is left");
   }
 }

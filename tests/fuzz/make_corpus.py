@@ -25,6 +25,25 @@ def write(target, name, *parts):
     (folder / name).write_bytes(b"".join(bytes([p]) if isinstance(p, int) else p for p in parts))
 
 
+SHARED_PORT = b"""version: 1
+destination: {bootstrap_servers: [hub:9092]}
+sources:
+  - {name: eu, cluster_id: A, listen: "[::]:9443", nodes: {advertise: "eu-{node}.hub.test:443"}, tls: {server_names: [eu.test]}}
+  - {name: us, cluster_id: B, listen: "[::]:9443", nodes: {advertise: "{node}.us.test"}, tls: {server_names: ["*.hub.test"]}}
+"""
+
+
+def client_hello(name):
+    """Of TLS 1.2, with one cipher and the server name."""
+
+    def sized(width, content):
+        return len(content).to_bytes(width, "big") + content
+
+    extension = b"\0\0" + sized(2, sized(2, b"\0" + sized(2, name)))
+    hello = b"\3\3" + bytes(32) + b"\0" + sized(2, b"\xc0\x2f") + sized(1, b"\0") + sized(2, extension)
+    return b"\x16\3\1" + sized(2, b"\1" + sized(3, hello))
+
+
 def body(row):
     """What follows the header of a golden message."""
     frame = bytes.fromhex(row["frame_hex"])
@@ -74,6 +93,11 @@ def main():
     write("proxy_header", "v2", 4, signature, b"\x21\x11\0\x0c\x0a\1\2\3\x0a\x09\x09\x09\x13\x88\x23\x84\0\0")
     write("proxy_header", "v2_ipv6", 4, signature, b"\x21\x21\0\x28", bytes(range(40)))
     write("proxy_header", "v2_local", 4, signature, b"\x20\0\0\0")
+
+    for name in ("eu-7.hub.test", "EU.hub.test.", "12.us-2.test", "a.us.test"):
+        write("server_names", name.strip("."), name.encode())
+    write("server_names", "client_hello", client_hello(b"eu-7.hub.test"))
+    write("configuration", "shared_port", SHARED_PORT)
 
     example = (HERE.parents[1] / "config" / "example.yaml").read_text()
     plain = "\n".join(line for line in example.split("\n") if line.strip() and not line.strip().startswith("#"))

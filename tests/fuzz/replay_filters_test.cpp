@@ -12,6 +12,10 @@ TEST_CASE("the corpus of the fuzz target of PROXY headers is read alike whole an
   fuzz::replay("proxy_header", fuzz::proxy_header);
 }
 
+TEST_CASE("the corpus of the fuzz target of server names leads only to the sources that have them") {
+  fuzz::replay("server_names", fuzz::server_names);
+}
+
 TEST_CASE("the corpus of the configuration's fuzz target has problems that stand in it") {
   fuzz::replay("configuration", fuzz::configuration);
 }

@@ -8,7 +8,9 @@ namespace {
 Passed<proxy::ResponseStream> receive(Input bytes, const codec::Api& api, codec::Version version, std::size_t piece,
                                       const proxy::ClientView* view) {
   static const codec::Endpoint endpoint{"proxy.example.org", 19090};
-  const codec::Advertise advertise = [](std::int32_t node) { return node % 2 == 0 ? &endpoint : nullptr; };
+  const codec::Advertise advertise = [](std::int32_t node) {
+    return node % 2 == 0 ? std::optional(endpoint) : std::nullopt;
+  };
   proxy::InFlight in_flight(64);
   for (int i = 0; i < 4; ++i) in_flight.push({.correlation_id = 0, .api_key = api.key, .version = version});
   proxy::TrafficObserver nobody;

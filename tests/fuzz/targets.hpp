@@ -16,6 +16,7 @@ void requests(Input input);
 void rebuild(Input input);
 void responses(Input input);
 void proxy_header(Input input);
+void server_names(Input input);
 void configuration(Input input);
 void state_records(Input input);
 void switch_journal(Input input);

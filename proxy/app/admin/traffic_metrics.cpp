@@ -51,6 +51,17 @@ void add_traffic(std::vector<MetricFamily>& families, const std::deque<Totals>& 
           if (count > 0) metrics.push_back(counter(total, "api", name, static_cast<double>(count)));
         }
       });
+  // An alert sees a counter's first increase only if the series has existed before.
+  add("mirrorpid_produce_errors_total",
+      "The brokers' errors for the partitions of Produce requests, by Kafka's `code`.", MetricType::Counter,
+      [](auto& metrics, const Totals& total) {
+        for (std::size_t index = 0; index < produce_errors::counters; ++index) {
+          const auto count = total.counters.errors_by_code[index].get();
+          const auto code = produce_errors::code_of(index);
+          if (count > 0 || produce_errors::is_lasting(code))
+            metrics.push_back(counter(total, "code", std::to_string(codec::to_wire(code)), static_cast<double>(count)));
+        }
+      });
   add("mirrorpid_disconnects_total", "The client connections that have ended, by `cause`.", MetricType::Counter,
       [](auto& metrics, const Totals& total) {
         for (std::size_t i = 0; i < cause_names.size(); ++i)

@@ -219,13 +219,18 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
     auto report = connect_proxy(swapped, nodes);
     for (const auto& source : config.sources)
       for (const auto& node : nodes)
-        if (std::ranges::count(node_listeners(source), node.first, &config::NodeListener::node_id) == 0)
+        if (!advertised_address(source, node.first))
           report.add(types::no_port, Severity::problem, {}, fmt::format("node {} has no port", node.first),
                      "widen `nodes` of source " + source.name);
     connected.add(report, "switch.peer: ");
   }
   if (config.switching) connect_switch(config, connected);
   return connected;
+}
+
+std::string describe_nodes(const config::Source& source, const std::vector<config::NodeListener>& listeners) {
+  if (source.nodes.by_name) return "nodes by the names " + to_string(*source.nodes.by_name);
+  return fmt::format("nodes {}..{} on {} ports", listeners.front().node_id, listeners.back().node_id, listeners.size());
 }
 
 json::array list_logins(const Users& users, Format format) {
@@ -267,10 +272,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     const auto region = region_of(source)->value;
     const auto listeners = node_listeners(source);
     if (format == Format::text)
-      print(fmt::format("source {}: {}region {} (0x{:08x}), listens on {}, nodes {}..{} on {} ports", source.name,
+      print(fmt::format("source {}: {}region {} (0x{:08x}), listens on {}, {}", source.name,
                         source.cluster_id.empty() ? "" : "cluster " + source.cluster_id + ", ", region, region,
-                        to_string(source.listen), listeners.front().node_id, listeners.back().node_id,
-                        listeners.size()));
+                        to_string(source.listen), describe_nodes(source, listeners)));
     if (const auto* listener = users->find(source); listener != nullptr && format == Format::text)
       print(fmt::format("source {}: identifies {}", source.name,
                         listener->users.empty() ? "nobody" : list_of(listener->users)));
@@ -287,7 +291,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
                         node_id, to_string(address), source.name));
         findings.push_back({{"source", source.name}, {"node_advertised_as_listener", node_id}});
       }
-      if (std::ranges::any_of(listeners, [&](const auto& listener) { return listener.node_id == node_id; })) continue;
+      if (advertised_address(source, node_id)) continue;
       complain(
           fmt::format("node {} of the destination ({}) has no listener for source {}: widen its `nodes`, or set their "
                       "`first_node_id`",

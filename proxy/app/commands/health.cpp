@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "config/server_names.hpp"
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/console/commands.hpp"
 #include "proxy/base/output.hpp"
@@ -102,7 +103,10 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
       note = " (connected; clients need a certificate, so nothing was asked)";
     } else {
       const auto tls = source.tls ? make_unverified_tls() : nullptr;
-      const auto opened = run(io, BrokerConnection::open(address, {"mirrorpid-health", timeout, tls.get()}));
+      ClientOptions options{"mirrorpid-health", timeout, tls.get()};
+      if (source.tls && !source.tls->server_names.empty())
+        options.server_name = config::example_name(source.tls->server_names.front());
+      const auto opened = run(io, BrokerConnection::open(address, options));
       if (!opened) reason = opened.error().reason;
       if (!opened && (opened.error().cause == FailureCause::closed || source.identify))
         reason += "; the log of `mirrorpid serve` says why";

@@ -55,7 +55,7 @@ Async<std::vector<switching::RouteFault>> check_forwarding_to(EventLoop& loop, c
     for (const auto& [node, address] : brokers) {
       const auto name =
           fmt::format("node {} of the {}", node, role == switching::SiteRole::active ? "active cluster" : "standby");
-      if (!source.endpoints.contains(node))
+      if (!advertised_address(source.config, node))
         faults.push_back({node, fmt::format("{} has no port. Widen `nodes` of source {}", name, source.name), true});
       if (is_new)
         pending.emplace_back(

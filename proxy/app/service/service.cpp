@@ -70,12 +70,18 @@ std::set<std::string> names_of(const std::vector<Part>& parts) {
   return changed(fingerprints_of(parts));
 }
 
-// What a connection to each port is: whose, and for which node.
+// What a connection to each port, or to each name of a shared one, is: whose, and for which node.
 std::map<std::string, std::string> meanings(const config::Config& config) {
   std::map<std::string, std::string> meanings;
   for (const auto& source : config.sources) {
     const auto whose = fmt::format("{} of region {}", cluster_id_of(source), region_of(source)->value);
-    meanings[to_string(source.listen)] = whose;
+    const auto listen = to_string(source.listen);
+    meanings[listen] = source.nodes.by_name ? "the sources that clients name" : whose;
+    if (source.nodes.by_name && source.tls) {
+      meanings[fmt::format("{} at {}", source.nodes.by_name->host, listen)] = whose;
+      for (const auto& name : source.tls->server_names)
+        meanings[fmt::format("{} at {}", config::canonical_host(name), listen)] = whose;
+    }
     for (const auto& node : node_listeners(source))
       meanings[to_string(node.bind)] = fmt::format("{}, node {}", whose, node.node_id);
   }

@@ -132,19 +132,13 @@ void pin_by_all_servers(const config::Destination& destination, const ClusterMap
   }
 }
 
-bool is_advertised(const config::Source& source, std::int32_t node_id) {
-  const auto& nodes = source.nodes;
-  if (!nodes.map.empty()) return nodes.map.contains(node_id);
-  return node_id >= nodes.first_node_id && std::int64_t{node_id} - nodes.first_node_id < nodes.count;
-}
-
 }  // namespace
 
 std::vector<std::int32_t> ClusterMap::without_port(const config::Source& source) const {
   const std::lock_guard lock(mutex_);
   std::vector<std::int32_t> ids;
   for (const auto& node : nodes_)
-    if (!is_advertised(source, node.first)) ids.push_back(node.first);
+    if (!advertised_address(source, node.first)) ids.push_back(node.first);
   return ids;
 }
 
@@ -230,7 +224,7 @@ void ClusterWatcher::run() {
               "correct the brokers' advertised.listeners",
               {{"source", source->name}, {"node", std::to_string(id)}, {"address", to_string(address)}});
       for (const auto* source : sources_)
-        if (!is_advertised(*source, id) && reported.emplace(source->name, id).second)
+        if (!advertised_address(*source, id) && reported.emplace(source->name, id).second)
           log::error(
               "a node of the destination has no listener, so clients cannot reach it: widen `nodes`, or set its "
               "`first_node_id`",

@@ -205,7 +205,7 @@ std::optional<Failure> server_name_refusal(const SSL* ssl) {
                  asked ? fmt::format("the server name '{}'", asked) : "no server name (SNI)", fmt::join(*names, ", "));
 }
 
-Result<TlsContext> make_listener_tls(const config::ListenerTls& tls) {
+Result<TlsContext> make_listener_tls(const config::ListenerTls& tls, NameCheck names) {
   auto context = make(TLS_server_method());
   if (auto agreed = agree_to(context.get(), tls.terms); !agreed) return agreed.error();
   if (auto used = use_certificate(context.get(), tls.certificate); !used) return used.error();
@@ -219,11 +219,16 @@ Result<TlsContext> make_listener_tls(const config::ListenerTls& tls) {
     SSL_CTX_set_client_CA_list(context.get(), SSL_load_client_CA_file(tls.client_ca_file.c_str()));
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   }
-  if (!tls.server_names.empty()) {
+  if (!tls.server_names.empty() && names == NameCheck::in_handshake) {
     SSL_CTX_set_ex_data(context.get(), names_index(), const_cast<Names*>(&tls.server_names));
     SSL_CTX_set_tlsext_servername_callback(context.get(), judge_server_name);
   }
   return context;
+}
+
+TlsContext share(const TlsContext& context) {
+  if (context) SSL_CTX_up_ref(context.get());
+  return TlsContext(context.get());
 }
 
 Result<TlsContext> make_destination_tls(const config::DestinationTls& tls, const config::Certificate& certificate) {

@@ -34,8 +34,13 @@ std::string subject_of(const X509& certificate);
 // The distribution's CA bundle if it is not where OpenSSL expects it, as with a bundled OpenSSL. Otherwise empty.
 std::string relocated_ca_bundle();
 
+// Who refuses a client that asks for another name than one of `server_names`.
+enum class NameCheck { in_handshake, by_router };
+
 // A failure names the file. `tls` must outlive the context.
-Result<TlsContext> make_listener_tls(const config::ListenerTls& tls);
+Result<TlsContext> make_listener_tls(const config::ListenerTls& tls, NameCheck names = NameCheck::in_handshake);
+// Another owner of the same context, which may be null.
+TlsContext share(const TlsContext& context);
 // `certificate`: to be shown.
 Result<TlsContext> make_destination_tls(const config::DestinationTls& tls, const config::Certificate& certificate);
 Result<TlsContext> make_client_tls(const ClientTls& tls);

@@ -117,6 +117,7 @@ void Collisions::ask(std::string_view topic_name) {
 void Collisions::learn(std::string_view topic_name, const mapping::TopicId& id) {
   if (id == mapping::TopicId{}) return;
   if (shared_.state_topic.is(topic_name)) shared_.state_topic.learn(id);
+  shared_.topic_names.learn(id, topic_name);
   if (!needs_topic_ids()) return;
   shared_.topic_ids.learn(topic_name, id, client_, TopicIds::Clock::now());
 }

@@ -27,6 +27,7 @@ struct CollisionContext {
   const RequestWork request_work;  // on a salt; on any thread
   StateTopicName state_topic;
   TopicIds topic_ids;
+  TopicNames topic_names;
   // Work for batches with acks=0, whose clients nobody vouches for but by their address: ten a second.
   std::atomic<TopicIds::Clock::rep> next_unanswered_work{0};
 };

@@ -229,7 +229,7 @@ inline bool MessageWalk::visit(codec::RecordBatchHeader& batch) {
   if (direction_ == Direction::request) batch.base_offset = 0;
   for (auto* rewriter : visitors_.of_batches()) {
     if (rewriter->on_batch(batch, place_)) continue;
-    fail(rewriter->problem());
+    fail(rewriter->problem(), Fault::Kind::over_limit);
     return false;
   }
   ++place_.batch_index;
@@ -241,7 +241,7 @@ bool MessageWalk::visit(const codec::Walker::Step& step) {
   if (direction_ == Direction::response) note_place(step);
   for (const auto& [rewriter, roles] : visitors_) {
     if (!roles.contain(step.role) || rewriter->on_field(step, place_)) continue;
-    fail(rewriter->problem());
+    fail(rewriter->problem(), Fault::Kind::over_limit);
     return false;
   }
   if (direction_ == Direction::request) note_place(step);
@@ -257,7 +257,8 @@ inline void MessageWalk::note_place(const codec::Walker::Step& step) {
   }
 }
 
-StreamStatus MessageWalk::fail(std::string problem) {
+StreamStatus MessageWalk::fail(std::string problem, Fault::Kind kind) {
+  problem_kind_ = kind;
   problem_ = std::move(problem);
   return StreamStatus::fault;
 }

@@ -7,6 +7,7 @@
 
 #include "codec/frame.hpp"
 #include "codec/walker.hpp"
+#include "proxy/relay/filters/fault.hpp"
 #include "proxy/relay/filters/rewriter.hpp"
 
 namespace proxy {
@@ -71,6 +72,7 @@ class MessageWalk {
   StreamTurn take(std::span<std::byte> window);
 
   const std::string& problem() const { return problem_; }
+  Fault::Kind problem_kind() const { return problem_kind_; }
 
  private:
   enum class Part { header, body, records, nested, blank, tail, rest };
@@ -89,7 +91,7 @@ class MessageWalk {
   bool visit(const codec::Walker::Step& step);
   bool visit(codec::RecordBatchHeader& batch);
   void note_place(const codec::Walker::Step& step);
-  StreamStatus fail(std::string problem);
+  StreamStatus fail(std::string problem, Fault::Kind kind = Fault::Kind::malformed);
 
   const Direction direction_;
   Part part_ = Part::header;
@@ -103,6 +105,7 @@ class MessageWalk {
   const codec::Field* nested_ = nullptr;
   BatchPlace place_;
   std::string problem_;
+  Fault::Kind problem_kind_ = Fault::Kind::malformed;
 };
 
 }  // namespace proxy

@@ -106,8 +106,13 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
   fault_ = {};
   const std::int32_t size = codec::load<boost::endian::big_int32_t>(bytes);
   if (size < 0 || static_cast<std::uint32_t>(size) > setup_.frame_size_max) {
-    fail(fmt::format("frame size {} is not in {}..{}{}", size, request_size_min, setup_.frame_size_max,
-                     guess_protocol(bytes)));
+    if (const auto protocol = guess_protocol(bytes); size < 0 || !protocol.empty())
+      fail(fmt::format("frame size {} is not in {}..{}{}", size, request_size_min, setup_.frame_size_max, protocol));
+    else
+      fail(fmt::format("frame size {} is over `limits.frame_size_max`, which is {}: make the client send smaller "
+                       "requests, or raise that limit",
+                       size, setup_.frame_size_max),
+           Fault::Kind::over_limit);
     return false;
   }
   if (static_cast<std::uint32_t>(size) < request_size_min) {
@@ -129,8 +134,7 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
   head_ = head;
   frame_left_ = static_cast<std::uint64_t>(size) + codec::frame_prefix_size;  // what the fault tells is in this frame
   if (is_denied) {
-    fail(denial_of(head.api_key));
-    fault_.is_denied = true;
+    fail(denial_of(head.api_key), Fault::Kind::denied);
     return false;
   }
   fail(api == nullptr
@@ -215,24 +219,25 @@ RequestStream::Status RequestStream::rebuild_produce(Bytes rest, Sink& out, std:
     case receiving: return Status::more;
     case awaiting_memory:
     case rebuilding: return Status::busy;
-    case failed: return fail(produce_->problem());
+    case failed: return fail(produce_->fault().reason, produce_->fault().kind);
     case done: break;
   }
   auto frame = produce_->take_frame();
   const auto emptied = produce_->emptied();
   produce_.reset();
-  if (forward(std::move(frame), out) == Status::fault) return Status::fault;
-  for (const auto& partition : emptied) setup_.in_flight.add_emptied(partition);
-  return Status::none;
+  return forward(std::move(frame), out, emptied);
 }
 
 // An edited request is routed and walked like one that has come in a single window.
-RequestStream::Status RequestStream::forward(std::vector<std::byte> frame, Sink& out) {
+RequestStream::Status RequestStream::forward(std::vector<std::byte> frame, Sink& out,
+                                             std::span<const std::size_t> emptied) {
   head_ = codec::load<RequestHead>(frame);
   frame_left_ = frame.size();
   if (route() == Status::fault) return Status::fault;
   if (part_ == Part::walk && walk_->take(Bytes(frame).subspan(sizeof(RequestHead))).status != Status::none)
-    return fail(walk_->problem());
+    return fail(walk_->problem(), walk_->problem_kind());
+  // Only now are the topics named as the broker's response will name them.
+  for (const auto& partition : rebuild::keys_of(frame, emptied)) setup_.in_flight.add_emptied(partition);
   out.add_buffer(std::move(frame));
   frame_left_ = 0;
   part_ = Part::head;
@@ -349,7 +354,7 @@ bool RequestStream::on_field(const codec::Walker::Step& step, const BatchPlace&)
 RequestStream::Status RequestStream::walk(Bytes rest) {
   const auto turn = walk_->take(rest);
   consume(turn.consumed);
-  if (turn.status == Status::fault) return fail(walk_->problem());
+  if (turn.status == Status::fault) return fail(walk_->problem(), walk_->problem_kind());
   if (turn.status == Status::none) part_ = Part::head;
   return turn.status;
 }
@@ -383,8 +388,8 @@ void RequestStream::forget_incomplete() {
   request_.expects_response = false;
 }
 
-RequestStream::Status RequestStream::fail(std::string reason) {
-  fault_ = {.reason = std::move(reason)};
+RequestStream::Status RequestStream::fail(std::string reason, Fault::Kind kind) {
+  fault_ = {.reason = std::move(reason), .kind = kind};
   if (part_ != Part::head || frame_left_ > 0) {
     fault_.api_key = head_.api_key;
     fault_.api_version = head_.api_version;

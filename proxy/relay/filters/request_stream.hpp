@@ -78,7 +78,7 @@ class RequestStream final : private RequestRewriter {
   Status read_token(Bytes rest);
   Status read_whole(Bytes rest, Sink& out);
   Status rebuild_produce(Bytes rest, Sink& out, std::size_t& allowance);
-  Status forward(std::vector<std::byte> frame, Sink& out);
+  Status forward(std::vector<std::byte> frame, Sink& out, std::span<const std::size_t> emptied = {});
   Status walk(Bytes rest);
   Status pass(Bytes rest);
 
@@ -90,7 +90,7 @@ class RequestStream final : private RequestRewriter {
   Status route();
   void consume(std::size_t size);
   void expect_response(bool is_local);
-  Status fail(std::string reason);
+  Status fail(std::string reason, Fault::Kind kind = Fault::Kind::malformed);
 
   // The fields that say which frames follow.
   codec::Roles begin(const CurrentRequest& request) override;

@@ -67,6 +67,16 @@ codec::ErrorCode acknowledge_emptied(Bytes frame, const PendingResponse& pending
   });
 }
 
+void report_produce_errors(Bytes frame, const PendingResponse& pending, TrafficObserver& observer) {
+  codec::ProduceErrors(frame, pending.version).for_each([&](const codec::ProduceError& error) {
+    const PartitionKey key{PartitionKey::hash(error.topic), error.partition};
+    const bool is_provoked = std::ranges::binary_search(pending.deferred, key, {}, &DeferredPartition::key) ||
+                             std::ranges::binary_search(pending.emptied, key) ||
+                             std::ranges::binary_search(pending.carried, key, {}, &CarriedPartition::key);
+    if (error.code != Code::invalid_record || !is_provoked) observer.on_produce_error(error);
+  });
+}
+
 codec::Result<std::int16_t> read_error_code(Bytes frame, const PendingResponse& pending) {
   auto code = codec::to_wire(Code::none);
   const auto error = walk(frame, pending, [&](const Walker::Step& step) {

@@ -6,6 +6,7 @@
 #include "codec/error.hpp"
 #include "proxy/relay/filters/collisions.hpp"
 #include "proxy/relay/filters/in_flight.hpp"
+#include "proxy/relay/filters/traffic_observer.hpp"
 
 namespace proxy {
 
@@ -20,6 +21,10 @@ codec::Result<std::size_t> retry_deferred(std::span<std::byte> frame, const Pend
 // In a whole Produce response: each partition of `pending.emptied`, which must be in order, gets success instead of
 // INVALID_RECORD. It keeps the base offset -1 that brokers send with that error.
 codec::ErrorCode acknowledge_emptied(std::span<std::byte> frame, const PendingResponse& pending);
+
+// In a whole Produce response, before any edit: tells `observer` the broker's errors, except for each INVALID_RECORD
+// that the proxy has provoked in order to replace it. The lists of `pending` must be in order.
+void report_produce_errors(std::span<std::byte> frame, const PendingResponse& pending, TrafficObserver& observer);
 
 // The one error code of a whole response.
 codec::Result<std::int16_t> read_error_code(std::span<std::byte> frame, const PendingResponse& pending);

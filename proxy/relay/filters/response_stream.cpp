@@ -9,6 +9,7 @@
 #include "codec/group_frames.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/writer.hpp"
+#include "proxy/relay/filters/response_reader.hpp"
 #include "proxy/relay/filters/switch/gate_rules.hpp"
 
 namespace proxy {
@@ -18,6 +19,10 @@ using codec::ResponseHead;
 
 bool is_fetch(const codec::Api& api) {
   return api.response == &codec::fetch::response || api.response == &codec::share_fetch::response;
+}
+
+bool is_produce(const PendingResponse& request) {
+  return request.api_key == codec::produce::response.api_key;
 }
 
 bool is_of_rebalance(const PendingResponse& request) {
@@ -148,12 +153,16 @@ Visitors ResponseStream::find_visitors() {
   return visitors;
 }
 
+bool ResponseStream::needs_edits() const {
+  return api_ != nullptr && !api_->tells_ids &&
+         (!pending_->deferred.empty() || !pending_->emptied.empty() || pending_->is_own ||
+          api_->response_read.contain(pending_->version));
+}
+
 ResponseStream::Status ResponseStream::route(Bytes rest, Sink& out) {
   api_ = setup_.apis.find(pending_->api_key);
-  const bool has_edits = api_ != nullptr && !api_->tells_ids &&
-                         (!pending_->deferred.empty() || !pending_->emptied.empty() || pending_->is_own ||
-                          api_->response_read.contain(pending_->version));
-  if (has_edits && !(is_fetch(*api_) && frame_size_ > fetch_whole_size_max)) {
+  const bool has_edits = needs_edits();
+  if (is_produce(*pending_) || (has_edits && !(is_fetch(*api_) && frame_size_ > fetch_whole_size_max))) {
     if (frame_size_ > whole_size_max)
       return fail(
           fmt::format("a response of {} bytes, more than the {} that can be rewritten", frame_size_, whole_size_max));
@@ -192,9 +201,11 @@ ResponseStream::Status ResponseStream::read_whole(Bytes rest, Sink& out) {
 
 ResponseStream::Status ResponseStream::rewrite_whole(Bytes frame, Sink& out, bool is_window) {
   WholeResponse response(frame);
-  for (auto* rewriter : rewriters_)
-    if (const auto error = rewriter != nullptr ? rewriter->edit(*api_, *pending_, response) : codec::ErrorCode())
-      return fail(error.message());
+  if (is_produce(*pending_)) report_produce_errors(frame, *pending_, setup_.observer);
+  if (needs_edits())
+    for (auto* rewriter : rewriters_)
+      if (const auto error = rewriter != nullptr ? rewriter->edit(*api_, *pending_, response) : codec::ErrorCode())
+        return fail(error.message());
   if (const auto visitors = find_visitors(); !visitors.roles().empty()) {
     begin_walk(response.frame().size(), visitors);
     if (walk_->take(response.frame().subspan(sizeof(ResponseHead))).status != Status::none)

@@ -20,7 +20,8 @@ namespace proxy {
 // puts the proxy's own responses in their place.
 //
 // A response with addresses or API versions is buffered, because its size changes. A long Fetch or ShareFetch response
-// streams instead, with its addresses blanked, so clients request metadata. All others stream or pass unread.
+// streams instead, with its addresses blanked, so clients request metadata. A Produce response is buffered too, and
+// read for its errors. All others stream or pass unread.
 class ResponseStream {
  public:
   static constexpr std::uint32_t whole_size_max = 64 << 20;  // of a response that must be buffered
@@ -69,6 +70,7 @@ class ResponseStream {
   Status pass(Bytes rest, Sink& out);
 
   std::vector<std::byte> local_response(const PendingResponse& request) const;
+  bool needs_edits() const;
   Visitors find_visitors();
   void begin_walk(std::uint64_t frame_size, const Visitors& visitors);
   void end_frame(Sink& out);

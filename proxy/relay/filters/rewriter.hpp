@@ -17,8 +17,8 @@ class Rewriter {
  public:
   virtual ~Rewriter() = default;
 
-  // Called for the roles that begin() has returned; on_batch() if one is Role::records. False: the message must not
-  // go on, and problem() says why.
+  // Called for the roles that begin() has returned; on_batch() if one is Role::records. False: the message exceeds a
+  // limit, which problem() names, and must not go on.
   virtual bool on_field(const codec::Walker::Step& /*step*/, const BatchPlace& /*place*/) { return true; }
   virtual bool on_batch(codec::RecordBatchHeader& /*batch*/, const BatchPlace& /*place*/) { return true; }
   // In place of on_batch(), for a message set from before Kafka 0.11.

@@ -49,6 +49,18 @@ bool TopicIds::are_known(const mapping::TopicId& id, const std::string& client) 
   return ids_.contains(id) && clients_.contains(client);
 }
 
+void TopicNames::learn(const mapping::TopicId& id, std::string_view name) {
+  const std::lock_guard lock(mutex_);
+  if (names_.size() >= TopicIds::size_max) names_.clear();
+  names_.try_emplace(id, name);
+}
+
+std::optional<std::string> TopicNames::find(const mapping::TopicId& id) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = names_.find(id);
+  return found != names_.end() ? std::optional(found->second) : std::nullopt;
+}
+
 bool StateTopicName::is(const mapping::TopicId& id) const {
   const auto [high, low] = halves(id);
   return (high | low) != 0 && high == high_.load(std::memory_order_relaxed) &&

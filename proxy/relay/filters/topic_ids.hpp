@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -60,6 +61,18 @@ class TopicIds {
   std::set<std::string> clients_;
   std::atomic<std::uint64_t> changes_ = 0;
   std::array<std::atomic<Clock::rep>, sources_max> needed_until_{};
+};
+
+// The names of the topics in the Metadata responses that pass by, for log lines about a request that has only an id.
+// Shared by all threads.
+class TopicNames {
+ public:
+  void learn(const mapping::TopicId& id, std::string_view name);
+  std::optional<std::string> find(const mapping::TopicId& id) const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<mapping::TopicId, std::string> names_;  // at most TopicIds::size_max
 };
 
 // The state topic itself, which is not for clients: its name, and its id once a Metadata response has told it.

@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 
+#include "codec/produce_errors.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/relay/filters/batch_defects.hpp"
 #include "proxy/relay/filters/batch_place.hpp"
@@ -42,6 +43,7 @@ class TrafficObserver {
   virtual void on_state_topic_protected() {}
   virtual void on_response(std::uint64_t /*bytes of it and of its request*/) {}
   virtual void on_deferred_appended() {}
+  virtual void on_produce_error(const codec::ProduceError&) {}  // not one that the proxy replaces
   virtual void on_rebootstrap_required() {}
   virtual void on_node_left_out(std::int32_t) {}
   virtual void on_id(IdEvent, mapping::ProducerId /*as it came*/) {}

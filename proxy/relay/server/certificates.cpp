@@ -2,13 +2,14 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <ctime>
 #include <memory>
 #include <optional>
 
+#include "config/server_names.hpp"
 #include "proxy/kafka/clusters/auth/settings.hpp"
 
 namespace proxy {
@@ -75,6 +76,26 @@ std::vector<CertificateEnd> certificate_ends(const config::Config& config) {
   for (const auto& merge : config.merges)
     if (merge.listener) add_client("merges." + merge.name + ".listener.client", *merge.listener);
   return ends;
+}
+
+std::vector<std::string> uncovered_names(const config::Source& source) {
+  if (!source.nodes.by_name || !source.tls) return {};
+  const std::unique_ptr<BIO, Free> file(BIO_new_file(source.tls->certificate.cert_file.c_str(), "r"));
+  const std::unique_ptr<X509, Free> certificate(file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr)
+                                                     : nullptr);
+  ERR_clear_error();
+  if (!certificate) return {};
+  const auto covers = [&](const std::string& name) {
+    return X509_check_host(certificate.get(), name.data(), name.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
+                           nullptr) == 1;
+  };
+  std::vector<std::string> names;
+  std::ranges::copy_if(source.tls->server_names, std::back_inserter(names),
+                       [&](const std::string& name) { return !covers(config::example_name(name)); });
+  // Only a wildcard covers such an ID, and with it each broker that is added later.
+  if (!covers(advertised_address(source, INT32_MAX).value_or(config::HostPort()).host))
+    names.push_back(source.nodes.by_name->host);
+  return names;
 }
 
 }  // namespace proxy

@@ -2,46 +2,24 @@
 
 #include <fmt/format.h>
 #include <librdkafka/rdkafka.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/post.hpp>
 #include <charconv>
 #include <cmath>
 #include <fstream>
-#include <future>
 
 #include "codec/api_names.hpp"
 #include "codec/crc32c.hpp"
 #include "codec/switch_apis.hpp"
 #include "config/load.hpp"
+#include "config/server_names.hpp"
 #include "mapping/cluster_id.hpp"
-#include "proxy/base/descriptor_limit.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
-#include "proxy/kafka/net/proxy_header.hpp"
-#include "proxy/kafka/net/stream.hpp"
 
 namespace proxy {
 namespace {
-
-constexpr std::size_t overbooked_max = 16;  // connections that are served while others are closed for them
-
-// How many descriptors are left for connections. The listeners may take half of what there is, and some are kept for
-// the admin endpoint, the program's own connections and files.
-Result<std::size_t> descriptors_for_connections(std::size_t listeners) {
-  const auto limit = raise_descriptor_limit();
-  constexpr std::size_t others = 128 + 2 * overbooked_max;
-  if (2 * listeners + others <= limit) return limit - listeners - others;
-  return failure(
-      "{} listeners need a descriptor limit of at least {}, and the hard limit is {}: raise it (ulimit -Hn), or "
-      "lower `nodes.count`",
-      listeners, 2 * listeners + others, limit);
-}
 
 // By its name, or by its key for one that is newer than this program.
 std::optional<std::int16_t> denied_api(const std::string& name) {
@@ -124,7 +102,6 @@ Server::Server(const config::Config& config, std::shared_ptr<SharedStore> shared
       admission_(config),
       context_{config, admission_, usage_, *users_},
       shared_store_(std::move(shared_store)),
-      door_counters_(config.sources.size()),
       switch_instance_(switch_instance) {
   for (const auto* cluster : config::clusters_of(config)) upstreams_.emplace_back(*cluster);
 }
@@ -179,9 +156,13 @@ std::vector<std::string> Server::check(const config::Config& config) {
 Result<> Server::make_upstreams() {
   for (auto& upstream : upstreams_) {
     const auto& tls = upstream.config.tls;
+    // Most sources share one context, because each has its own copy of the trusted certificates.
+    Result<TlsContext> usual = TlsContext();
+    if (tls && !config_.sources.empty()) usual = make_destination_tls(*tls, tls->certificate);
+    if (!usual) return usual.error();
     for (const auto& source : config_.sources) {
-      Result<TlsContext> made = TlsContext();
-      if (tls) made = make_destination_tls(*tls, source.destination_certificate.value_or(tls->certificate));
+      Result<TlsContext> made = share(*usual);
+      if (tls && source.destination_certificate) made = make_destination_tls(*tls, *source.destination_certificate);
       if (!made) return made.error();
       upstream.tls.push_back(std::move(*made));
     }
@@ -200,7 +181,7 @@ Result<> Server::make_sources() {
     const auto region = region_of(source);
     if (!region) return failure("source '{}' has no region", source.name);
     auto& made = sources_.emplace_back(
-        SourceContext{sources_.size(), source, source.name, mapping::PidMapper(*region), {}, {}, nullptr});
+        SourceContext{sources_.size(), source, source.name, mapping::PidMapper(*region), {}, nullptr});
     for (const auto& api : source.deny_apis)
       if (const auto key = denied_api(api.text)) made.denied_apis.push_back(*key);
     if (source.identify) std::ranges::copy(delegation_token_apis, std::back_inserter(made.denied_apis));
@@ -211,52 +192,17 @@ Result<> Server::make_sources() {
       std::ranges::copy(upstream.config.hidden_apis, std::back_inserter(made.hidden_apis));
     if (config_.switching) std::ranges::copy(codec::share_group_apis, std::back_inserter(made.hidden_apis));
     if (source.tls) {
-      auto tls = make_listener_tls(*source.tls);
+      auto tls = make_listener_tls(*source.tls, source.nodes.by_name ? NameCheck::by_router : NameCheck::in_handshake);
       if (!tls) return tls.error();
       made.tls = std::move(*tls);
     }
-    for (const auto& node : node_listeners(source)) {
-      made.endpoints[node.node_id] = {node.advertise.host, node.advertise.port};
-      context_.advertised.insert(to_string(node.advertise));
-    }
-    made.advertise = [&made](std::int32_t node_id) -> const codec::Endpoint* {
-      const auto at = made.endpoints.find(node_id);
-      return at == made.endpoints.end() ? nullptr : &at->second;
+    for (const auto& node : node_listeners(source)) context_.advertised.insert(to_string(node.advertise));
+    if (const auto& names = source.nodes.by_name) context_.advertised_names[names->port].add(made.index, source);
+    made.advertise = [&source](std::int32_t node_id) -> std::optional<codec::Endpoint> {
+      auto address = advertised_address(source, node_id);
+      if (!address) return std::nullopt;
+      return codec::Endpoint{std::move(address->host), address->port};
     };
-  }
-  return {};
-}
-
-std::vector<int> Server::sockets() {
-  std::vector<int> all;
-  for (auto& listener : listeners_) all.push_back(listener.acceptor.native_handle());
-  return all;
-}
-
-Result<> Server::bind(const SourceContext& source, std::optional<std::int32_t> node_id, const config::HostPort& address,
-                      OpenListeners& open) {
-  auto acceptor = bind_to(accept_io_, address, &open);
-  if (!acceptor)
-    return failure("source '{}' cannot listen on {}{}: {}", source.name, to_string(address),
-                   node_id ? fmt::format(" for node {}", *node_id) : "", acceptor.error().message());
-  context_.listeners.push_back(acceptor->local_endpoint());
-  listeners_.push_back({{source, node_id, address}, std::move(*acceptor)});
-  return {};
-}
-
-Result<> Server::bind_all(OpenListeners& open, const Server* predecessor) {
-  std::size_t count = 0;
-  for (const auto& source : config_.sources) count += 1 + node_listeners(source).size();
-  const auto left = descriptors_for_connections(count);
-  if (!left) return left.error();
-  connections_max_ = *left / 2;  // each takes another one to its broker
-  // What others still hold is not there for this one.
-  if (predecessor != nullptr) connections_max_ -= std::min(predecessor->connections(), connections_max_ / 2);
-  for (std::size_t i = 0; i < config_.sources.size(); ++i) {
-    const auto& source = config_.sources[i];
-    if (auto bound = bind(sources_[i], std::nullopt, source.listen, open); !bound) return bound;
-    for (const auto& node : node_listeners(source))
-      if (auto bound = bind(sources_[i], node.node_id, node.bind, open); !bound) return bound;
   }
   return {};
 }
@@ -270,15 +216,14 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
       upstreams_[i].nodes.update(predecessor->upstreams_.at(i).nodes.nodes());
   certificates_ = certificate_ends(config_);
   if (config_.state && !config_.sources.empty()) store_ = shared_store_->open();
-  if (auto bound = bind_all(open, predecessor); !bound) {
-    listeners_.clear();
+  if (auto bound = listeners_.bind(open, predecessor != nullptr ? predecessor->listeners_.connections() : 0); !bound)
     return bound;
-  }
+  context_.listeners = listeners_.endpoints();
   const auto threads = config_.limits.threads > 0 ? config_.limits.threads : cores();
   const auto route = std::make_shared<const Route>(Route{upstreams_.front()});
   for (std::size_t i = 0; i < threads; ++i)
-    workers_.push_back(std::make_unique<Worker>(context_, sources_.size(),
-                                                std::max<std::size_t>(1, connections_max_ / threads), route));
+    workers_.push_back(std::make_unique<Worker>(
+        context_, sources_.size(), std::max<std::size_t>(1, listeners_.connections_max() / threads), route));
   return {};
 }
 
@@ -318,18 +263,14 @@ Result<> Server::start(const std::function<bool()>& is_cancelled) {
   if (auto prepared = workers_.empty() ? prepare() : Result<>(); !prepared) return prepared;
   if (auto loaded = load_state(is_cancelled); !loaded) return loaded;
   if (auto ordered = switch_instance_ ? await_orders(is_cancelled) : Result<>(); !ordered) return ordered;
-  for (auto& listener : listeners_) {
-    ErrorCode error;
-    listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
-    if (error) return failure("cannot listen on {}: {}", to_string(listener.context.bound), error.message());
-  }
+  if (auto listening = listeners_.listen(); !listening) return listening;
   MemoryBudget::shared().set_max(config_.limits.memory_max);
   std::vector<const config::Source*> sources;
   for (const auto& source : config_.sources) sources.push_back(&source);
   for (auto& upstream : upstreams_) watchers_.emplace_back(upstream.config, upstream.nodes, sources);
 
   if (auto started = start_threads(); !started) return started;
-  for (auto& listener : listeners_) asio::co_spawn(accept_io_, accept(listener), asio::detached);
+  listeners_.accept();
   is_serving_ = true;
   return {};
 }
@@ -337,13 +278,10 @@ Result<> Server::start(const std::function<bool()>& is_cancelled) {
 // Where one cannot be had, those that run already are fit for stop().
 Result<> Server::start_threads() {
   try {
-    threads_.emplace_back([this] {
-      const auto until_stopped = asio::make_work_guard(accept_io_);  // also where there are no listeners
-      accept_io_.run();
-    });
+    threads_.emplace_back([this] { listeners_.run(); });
     for (auto& worker : workers_) threads_.emplace_back([&worker = *worker] { worker.run(); });
   } catch (const std::system_error& error) {
-    for (auto& listener : listeners_) close(listener);
+    listeners_.close();
     if (switch_instance_) switch_instance_->stop();
     workers_.resize(threads_.empty() ? 0 : threads_.size() - 1);
     return failure("cannot start a thread: {}", error.what());
@@ -351,100 +289,16 @@ Result<> Server::start_threads() {
   return {};
 }
 
-// The socket moves to the thread that will serve it: it leaves the acceptor's loop by its number. `from` is as accept()
-// tells it: a socket that its peer has reset knows it no more, and may have brought a request.
-void Server::take(tcp::socket socket, const tcp::endpoint& from, const Listener& listener) {
-  const auto& source = listener.context.source;
-  auto place = admission_.admit(source.index);
-  Result<> welcome = place ? Result<>() : Result<>(place.error());
-  // A balancer says later whose connection it is.
-  if (place && !is_balancer(source, from)) welcome = admission_.admit_client(*place, address_of(from));
-  if (welcome)
-    return workers_[next_worker_++ % workers_.size()]->serve(from, socket.release(), std::move(*place),
-                                                             listener.context);
-  door_counters_[source.index].connections_refused.add();
-  door_counters_[source.index].disconnects[static_cast<std::size_t>(Cause::refused)].add();
-  denials_.write(log::Level::warn, connection_refused,
-                 {{"source", source.name}, {"peer", to_text(from)}, {"reason", welcome.error().reason}});
-}
-
-std::size_t Server::connections() const {
-  std::size_t count = 0;
-  for (const auto& worker : workers_) count += worker->sessions();
-  return count;
-}
-
-asio::awaitable<void> Server::accept(Listener& listener) {
-  asio::steady_timer pause(accept_io_);
-  log::Limit failures, refusals;
-  for (;;) {
-    tcp::endpoint from;
-    auto [error, socket] = co_await listener.acceptor.async_accept(from, no_throw);
-    // Threads make room for who comes, but not at once.
-    if (!error && connections() >= connections_max_ + overbooked_max) {
-      refusals.write(log::Level::error, "connection refused: as many are open as the descriptor limit allows",
-                     {{"listener", to_string(listener.context.bound)}, {"open", std::to_string(connections_max_)}});
-      continue;
-    }
-    // Whoever was accepted has perhaps sent something already, so it is served also when the proxy is stopping.
-    if (!error) take(std::move(socket), from, listener);
-    if (is_stopping_) break;
-    if (!error) continue;
-    failures.write(log::Level::error, "cannot accept connections",
-                   {{"listener", to_string(listener.context.bound)}, {"reason", error.message()}});
-    // Out of descriptors, mostly: trying again at once would only burn the core that could free some.
-    pause.expires_after(std::chrono::milliseconds(100));
-    co_await pause.async_wait(no_throw);
-  }
-}
-
-// Connections that the kernel has accepted already have sent what they have sent.
-void Server::accept_rest(Listener& listener) {
-  for (;;) {
-    ErrorCode error;
-    tcp::socket socket(accept_io_);
-    tcp::endpoint from;
-    listener.acceptor.accept(socket, from, error);
-    if (error == asio::error::interrupted || error == asio::error::connection_aborted) continue;
-    if (error) break;
-    take(std::move(socket), from, listener);
-  }
-  close(listener);
-}
-
-// By the acceptor alone it would stay in the loop's epoll set for as long as another server shares the socket.
-void Server::close(Listener& listener) {
-  ErrorCode error;
-  const int socket = listener.acceptor.release(error);
-  if (!error) ::close(socket);
-}
-
-void Server::stop_accepting(const Endpoints& shared) {
-  std::promise<void> accepted;
-  asio::post(accept_io_, [&] {
-    if (!is_stopping_.exchange(true)) {
-      for (auto& listener : listeners_) {
-        ErrorCode error;
-        if (std::ranges::find(shared, listener.acceptor.local_endpoint(error)) != shared.end())
-          close(listener);
-        else
-          accept_rest(listener);
-      }
-    }
-    // Behind what the loop has accepted in the meantime.
-    asio::post(accept_io_, [&] { accepted.set_value(); });
-  });
-  accepted.get_future().wait();
-}
-
 void Server::retire(std::set<std::string> sources, const Server& successor) {
   if (switch_instance_) switch_instance_->retire();
-  stop_accepting(successor.context_.listeners);
+  listeners_.stop_accepting(successor.context_.listeners);
   for (auto& worker : workers_) worker->drain(sources);
 }
 
 bool Server::has_connections() const {
-  return std::ranges::any_of(workers_, [](const auto& worker) { return worker->has_sessions(); });
+  // In this order, because a connection moves from the listeners to a worker.
+  return listeners_.has_unnamed() ||
+         std::ranges::any_of(workers_, [](const auto& worker) { return worker->has_sessions(); });
 }
 
 bool Server::stop(const Endpoints& shared) {
@@ -452,14 +306,15 @@ bool Server::stop(const Endpoints& shared) {
     if (switch_instance_) switch_instance_->stop();
     return true;
   }
-  stop_accepting(shared);
+  listeners_.stop_accepting(shared);
+  listeners_.close_unnamed();
   // A worker is through when it has no session left; each asks again in its own loop.
   const auto deadline = std::chrono::steady_clock::now() + config_.limits.drain_timeout + std::chrono::seconds(3);
   bool all_through = true;
   for (auto& worker : workers_) worker->drain();
   for (auto& worker : workers_) all_through = worker->wait_until_drained(deadline) && all_through;
   for (auto& worker : workers_) worker->stop();
-  accept_io_.stop();
+  listeners_.stop();
   for (auto& thread : threads_) thread.join();
   threads_.clear();
   if (switch_instance_) switch_instance_->stop();
@@ -493,7 +348,7 @@ std::vector<Condition> Server::conditions() const {
   }
   if (store_) all.push_back({"state-topic", "it is not loaded yet", is_serving_ || store_->status().is_ready});
   all.push_back({"listeners", "they do not accept connections yet", is_serving_});
-  all.push_back({"not-stopping", "the proxy is stopping", !is_stopping_});
+  all.push_back({"not-stopping", "the proxy is stopping", !is_stopping()});
   return all;
 }
 
@@ -502,7 +357,7 @@ void Server::take_pulse(std::function<void()> is_alive) {
   const auto answer = [silent, is_alive = std::move(is_alive)] {
     if (--*silent == 0) is_alive();
   };
-  asio::post(accept_io_, answer);
+  listeners_.post(answer);
   for (auto& worker : workers_) worker->post(answer);
 }
 
@@ -512,7 +367,7 @@ std::deque<Totals> Server::totals() const {
     auto& total = all.emplace_back();
     total.source = source.name;
     total.region = source.mapper.home();
-    total.counters.add(door_counters_[source.index]);
+    total.counters.add(listeners_.counters(source));
     for (const auto& worker : workers_) total.counters.add(worker->counters()[source.index]);
   }
   return all;

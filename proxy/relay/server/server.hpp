@@ -1,7 +1,5 @@
 #pragma once
 #include <atomic>
-#include <boost/asio/awaitable.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <deque>
 #include <functional>
 #include <list>
@@ -17,6 +15,7 @@
 #include "proxy/base/result.hpp"
 #include "proxy/kafka/net/listen.hpp"
 #include "proxy/relay/server/certificates.hpp"
+#include "proxy/relay/server/listeners.hpp"
 #include "proxy/relay/server/switch_control.hpp"
 #include "proxy/relay/server/worker.hpp"
 #include "proxy/relay/session/context.hpp"
@@ -48,9 +47,6 @@ std::string cluster_id_of(const config::Source& source);
 std::vector<mapping::Source> mapped_sources(const config::Config& config);
 
 // The proxy of one configuration: its listeners, its threads, and its look at the destination.
-//
-// Connections are accepted on one thread and handed out in turn. That takes one socket a port, spreads them evenly, and
-// a second process on the same ports is told so, where SO_REUSEPORT would have shared them with it in silence.
 class Server {
  public:
   // The configuration must be free of problems, and outlive the server. `shared_store` is null only with `state: off`.
@@ -78,7 +74,7 @@ class Server {
   void retire(std::set<std::string> sources, const Server& successor);
   bool has_connections() const;
   // They take a good part of what the descriptor limit allows.
-  bool is_crowded() const { return connections() > connections_max_ / 4; }
+  bool is_crowded() const { return listeners_.connections() > listeners_.connections_max() / 4; }
 
   // Takes what clients have sent by now, answers it, and ends; at most `drain_timeout`. False: not all was through.
   // `shared`: where another process listens, too, and serves who waits there.
@@ -92,33 +88,19 @@ class Server {
   bool is_ready() const;
   std::vector<Condition> conditions() const;                                         // for that, one by one
   const std::vector<CertificateEnd>& certificates() const { return certificates_; }  // as they were at start
-  bool is_stopping() const { return is_stopping_; }
+  bool is_stopping() const { return listeners_.is_stopping(); }
   // Nothing with `state: off`, without sources, or before prepare().
   const StateStore* store() const { return store_.get(); }
   std::size_t listeners() const { return listeners_.size(); }
-  std::vector<int> sockets();                              // of the listeners; until it stops or retires
-  std::size_t threads() const { return workers_.size(); }  // that serve connections
+  std::vector<int> sockets() { return listeners_.sockets(); }  // of the listeners; until it stops or retires
+  std::size_t threads() const { return workers_.size(); }      // that serve connections
 
  private:
-  struct Listener {
-    ListenerContext context;
-    boost::asio::ip::tcp::acceptor acceptor;
-  };
-
   std::string nodes_problem() const;
   Result<> make_upstreams();
   Result<> make_sources();
   Result<> await_orders(const std::function<bool()>& is_cancelled);
-  Result<> bind_all(OpenListeners& open, const Server* predecessor);
   Result<> start_threads();
-  Result<> bind(const SourceContext& source, std::optional<std::int32_t> node_id, const config::HostPort& address,
-                OpenListeners& open);
-  void stop_accepting(const Endpoints& shared);  // as of stop()
-  boost::asio::awaitable<void> accept(Listener& listener);
-  std::size_t connections() const;
-  void accept_rest(Listener& listener);
-  static void close(Listener& listener);
-  void take(boost::asio::ip::tcp::socket socket, const boost::asio::ip::tcp::endpoint& from, const Listener& listener);
 
   const config::Config& config_;
   std::deque<Upstream> upstreams_;  // as config::clusters_of()
@@ -131,18 +113,12 @@ class Server {
   std::shared_ptr<StateStore> store_;
   std::vector<CertificateEnd> certificates_;
   std::optional<CollisionContext> collisions_;
-  boost::asio::io_context accept_io_{1};
-  std::deque<Listener> listeners_;
   std::vector<std::unique_ptr<Worker>> workers_;
-  std::size_t next_worker_ = 0;
-  std::vector<Counters> door_counters_;  // of the thread that accepts, by source
-  log::Limit denials_;
-  std::size_t connections_max_ = 0;
+  Listeners listeners_{context_, sources_, workers_};
   std::vector<std::thread> threads_;
   std::list<ClusterWatcher> watchers_;
   SwitchControl* switch_instance_;
   std::atomic<bool> is_serving_ = false;
-  std::atomic<bool> is_stopping_ = false;
 };
 
 }  // namespace proxy

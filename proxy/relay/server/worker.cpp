@@ -22,7 +22,8 @@ void Worker::run() {
 
 asio::awaitable<void> Worker::run_session(std::unique_ptr<Arrival> arrival) {
   const Finally ended([this] { end_session(); });
-  Session session(std::move(arrival->socket), arrival->from, std::move(arrival->place), arrival->listener, context_);
+  const auto listener = std::move(arrival->listener);
+  Session session(std::move(arrival->socket), arrival->from, std::move(arrival->place), listener, context_);
   arrival.reset();
   const Finally left([&] {
     if (session.has_given_way()) ++places_;  // end_session() gives back what was given back before
@@ -37,10 +38,10 @@ void Worker::end_session() {
   if (context_.is_draining) tell_if_idle();
 }
 
-void Worker::serve(const tcp::endpoint& from, int socket, Admission::Place place, const ListenerContext& listener) {
+void Worker::serve(const tcp::endpoint& from, int socket, Admission::Place place, ListenerContext listener) {
   ++active_;
   ++places_;
-  asio::post(io_, [this, from, socket, place = std::move(place), &listener]() mutable {
+  asio::post(io_, [this, from, socket, place = std::move(place), listener = std::move(listener)]() mutable {
     ErrorCode error;
     tcp::socket moved(io_);
     moved.assign(from.protocol(), socket, error);
@@ -49,7 +50,7 @@ void Worker::serve(const tcp::endpoint& from, int socket, Admission::Place place
       end_session();
       return;
     }
-    auto arrival = std::make_unique<Arrival>(Arrival{std::move(moved), from, std::move(place), listener});
+    auto arrival = std::make_unique<Arrival>(Arrival{std::move(moved), from, std::move(place), std::move(listener)});
     asio::co_spawn(io_, run_session(std::move(arrival)), asio::detached);
   });
 }

@@ -31,9 +31,8 @@ class Worker {
   // On any thread: calls it on the worker's.
   void post(std::function<void()> function) { boost::asio::post(io_, std::move(function)); }
 
-  // On any thread: takes over a connection that was accepted. `listener` must outlive the worker.
-  void serve(const boost::asio::ip::tcp::endpoint& from, int socket, Admission::Place place,
-             const ListenerContext& listener);
+  // On any thread: takes over a connection that was accepted.
+  void serve(const boost::asio::ip::tcp::endpoint& from, int socket, Admission::Place place, ListenerContext listener);
 
   // On any thread: every session takes what its client has sent by now, and ends; those of `sources`, or all.
   void drain();
@@ -70,7 +69,7 @@ class Worker {
     boost::asio::ip::tcp::socket socket;
     boost::asio::ip::tcp::endpoint from;
     Admission::Place place;
-    const ListenerContext& listener;
+    ListenerContext listener;
   };
   boost::asio::awaitable<void> run_session(std::unique_ptr<Arrival> arrival);
   void end_session();

@@ -26,8 +26,10 @@ asio::awaitable<BrokerOffers::Offer> BrokerOffers::get(const ServerContext& serv
                                                        codec::Version version) {
   using namespace std::chrono_literals;
   using Clock = std::chrono::steady_clock;
+  // On a shared port, a client can name any node ID.
+  std::erase_if(entries_, [now = Clock::now()](const auto& entry) { return now >= entry.second->expires_at; });
   auto& kept = entries_[{&route.upstream, listener.node_id, version}];
-  const bool is_due = !kept || Clock::now() >= kept->expires_at;
+  const bool is_due = !kept;
   if (is_due) kept = std::make_shared<Entry>();
   const auto entry = kept;
   if (is_due) {

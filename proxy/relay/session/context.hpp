@@ -15,6 +15,7 @@
 
 #include "codec/endpoints.hpp"
 #include "config/config.hpp"
+#include "config/server_names.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/address_check.hpp"
@@ -57,12 +58,11 @@ struct SourceContext {
   const config::Source& config;
   std::string name;
   mapping::PidMapper mapper;
-  std::map<std::int32_t, codec::Endpoint> endpoints;  // where clients reach a node
-  codec::Advertise advertise;                         // the same, as the codec asks for it
-  TlsContext tls;                                     // empty: plain
-  mapping::SourceIndex state_index = {};              // once the state topic is loaded
-  std::vector<std::int16_t> denied_apis = {};         // keys
-  std::vector<std::int16_t> hidden_apis = {};         // ... that clients are not told of: these and the destination's
+  codec::Advertise advertise;                  // where clients reach a node
+  TlsContext tls;                              // empty: plain
+  mapping::SourceIndex state_index = {};       // once the state topic is loaded
+  std::vector<std::int16_t> denied_apis = {};  // keys
+  std::vector<std::int16_t> hidden_apis = {};  // ... that clients are not told of: these and the destination's
   std::unique_ptr<LoggedOnce> aliases = std::make_unique<LoggedOnce>();         // producer ids past 31 bits
   std::unique_ptr<LoggedOnce> shared_regions = std::make_unique<LoggedOnce>();  // of chained ids
   std::unique_ptr<LoggedOnce> left_out_nodes = std::make_unique<LoggedOnce>();
@@ -112,6 +112,7 @@ struct ServerContext {
   CollisionContext* collisions = nullptr;                      // nothing with `state: off`
   std::vector<boost::asio::ip::tcp::endpoint> listeners = {};  // its own, as they are bound
   std::set<std::string> advertised = {};                       // host:port that stand for the destination's nodes
+  std::map<std::uint16_t, config::NameRoutes> advertised_names = {};  // likewise, by their port
 };
 
 // What the sessions of one thread share, which never leave it: so nothing here needs a lock.
@@ -148,7 +149,7 @@ struct ThreadContext {
 
   // One a kind of line, so that none of them hides another.
   log::Limit client_faults, broker_faults, dial_failures, refusals, deferrals, cut_offs, unmarked_ids, markers, denials,
-      logins;
+      logins, produce_errors, produce_retries, memory_waits;
   std::map<BatchDefect, log::Limit> defects;
 };
 

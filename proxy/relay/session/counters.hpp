@@ -7,6 +7,7 @@
 #include "codec/api_names.hpp"
 #include "proxy/relay/filters/batch_defects.hpp"
 #include "proxy/relay/filters/collisions.hpp"
+#include "proxy/relay/session/produce_errors.hpp"
 #include "proxy/relay/session/tally.hpp"
 
 namespace proxy {
@@ -62,6 +63,7 @@ struct Counters {
     };
     add_each(batches_kept_back, other.batches_kept_back);
     add_each(batches_defective, other.batches_defective);
+    add_each(errors_by_code, other.errors_by_code);
     add_each(requests_by_api, other.requests_by_api);
     add_each(disconnects, other.disconnects);
     add_each(paused, other.paused);
@@ -123,6 +125,7 @@ struct Counters {
 
   std::array<Tally, refused_defects.size()> batches_defective;     // as `refused_defects`
   std::array<Tally, mapping::outcomes> batches_kept_back;          // refused or deferred; by mapping::Outcome
+  std::array<Tally, produce_errors::counters> errors_by_code;      // in Produce responses
   std::array<Tally, codec::api_names.size() + 1> requests_by_api;  // by key; the last stands for all others
   std::array<Tally, cause_names.size()> disconnects;               // by Cause
   std::array<Tally, pause_names.size()> paused;                    // microseconds; by Pause

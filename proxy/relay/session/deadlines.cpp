@@ -84,7 +84,22 @@ void Session::note_timeout(const ErrorCode& error) {
                          {{"source", listener_.source.name}, {"peer", peer()}});
 }
 
+void Session::note_cut_off(const char* reason, bool are_responses_delivered) {
+  if (!is_draining() || !to_broker_) return;
+  // The broker does not act on a request that it has not got whole.
+  const auto unanswered =
+      in_flight_.size() + (is_rebuilding() ? 1 : 0) - (requests_.is_last_incomplete() && !in_flight_.empty() ? 1 : 0);
+  const bool is_through = unanswered == 0 && responses_.is_at_frame_boundary() && are_responses_delivered;
+  // A client that has gone before its answers were there misses none.
+  if (to_broker_->is_empty() && (is_through || client_.is_reset())) return;
+  if (thread_.is_draining) thread_.was_cut_off = true;
+  thread_.cut_offs.write(
+      log::Level::error, std::string("connection closed with requests unanswered: ") + reason,
+      {{"source", listener_.source.name}, {"peer", peer()}, {"unanswered", std::to_string(unanswered)}});
+}
+
 void Session::give_way() {
+  if (!is_over()) note_cut_off("others need its descriptor or its memory", to_client_.is_empty());
   has_given_way_ = true;
   counters_.connections_cut.add();
   note_cause(Cause::room);
@@ -99,7 +114,7 @@ void Session::check_deadlines(Clock::time_point now) {
   if (route_->view) tend_gate(now);
   if (is_stand_in_) end_stand_in(now);
   look_at_movement(now);
-  note_pauses();
+  note_pauses(now);
   if (is_idle(now)) {
     counters_.connections_idle.add();
     note_cause(Cause::idle);
@@ -120,17 +135,7 @@ void Session::check_deadlines(Clock::time_point now) {
   if (now < deadline_) return;
   deadline_ = Clock::time_point::max();
   note_cause(Cause::timeout);
-  const std::size_t buffered = is_rebuilding() ? 1 : 0;
-  requests_.forget_incomplete();
-  const auto unanswered = in_flight_.size() + buffered;
-  const bool is_through = unanswered == 0 && responses_.is_at_frame_boundary() && to_client_.is_empty();
-  // A client that has gone before its answers were there misses none.
-  if (is_draining() && to_broker_ && !(to_broker_->is_empty() && (is_through || client_.is_reset()))) {
-    thread_.was_cut_off = true;
-    thread_.cut_offs.write(
-        log::Level::error, "connection closed with requests unanswered: `limits.drain_timeout` expired",
-        {{"source", listener_.source.name}, {"peer", peer()}, {"unanswered", std::to_string(unanswered)}});
-  }
+  note_cut_off("`limits.drain_timeout` expired", to_client_.is_empty());
   end();
   client_.close();
 }

@@ -23,10 +23,16 @@ bool leads_back(const ServerContext& server, Stream& stream) {
   });
 }
 
+bool is_advertised(const ServerContext& server, const config::HostPort& address) {
+  const auto names = server.advertised_names.find(address.port);
+  const auto route = names != server.advertised_names.end() ? names->second.find(address.host) : std::nullopt;
+  return (route && route->node_id) || server.advertised.contains(to_string(address));
+}
+
 asio::awaitable<Dialled> reach(const ServerContext& server, const Upstream& upstream, SSL_CTX* context,
                                config::HostPort address, std::string preface) {
   const Failure own{"this is a listener of mirrorpid's own: correct the brokers' advertised.listeners"};
-  if (server.advertised.contains(to_string(address))) co_return Dialled{address, own};
+  if (is_advertised(server, address)) co_return Dialled{address, own};
   const auto& tls = upstream.config.tls;
   const std::string server_name = tls ? tls->server_name : "";  // here: g++ 12 destroys it twice within a co_await
   const auto began_at = std::chrono::steady_clock::now();

@@ -1,5 +1,6 @@
 #include "codec/api_names.hpp"
 #include "proxy/base/log.hpp"
+#include "proxy/kafka/client/error.hpp"
 #include "proxy/relay/session/session.hpp"
 
 // What a session hears from its filters: counted, and told where a person should know.
@@ -43,7 +44,7 @@ void Session::note_turn() {
 }
 
 // Looked at every tick instead of measured: it costs streams nothing, and a long pause shows while it lasts.
-void Session::note_pauses() {
+void Session::note_pauses(Clock::time_point now) {
   if (!to_broker_ || is_over()) return;
   const auto note = [this](bool is_paused, Pause pause) {
     if (is_paused) counters_.paused[static_cast<std::size_t>(pause)].add(thread_.since_tick);
@@ -52,6 +53,18 @@ void Session::note_pauses() {
   note(!to_broker_->is_empty(), Pause::broker);
   note(awaits_room_, Pause::answers);
   note(awaits_memory_, Pause::memory);
+  // The tick in which the wait passes a second, so that a request gets one line.
+  const auto* request = requests_.buffered_produce();
+  if (request == nullptr) return;
+  const auto late = request->waited(now) - std::chrono::seconds(1);
+  if (late >= Clock::duration() && late < std::chrono::microseconds(thread_.since_tick))
+    thread_.memory_waits.write(log::Level::warn, "a request waits for memory",
+                               {{"source", listener_.source.name},
+                                {"peer", peer()},
+                                {"requests_ahead", std::to_string(request->place_in_queue())},
+                                {"remedy",
+                                 "with `batches: rebuild`, raise `limits.memory_max` to four requests for each "
+                                 "connection that sends"}});
 }
 
 void Session::on_response(std::uint64_t exchanged) {
@@ -203,6 +216,23 @@ void Session::on_deferred_appended() {
   thread_.broker_faults.write(
       log::Level::error, "a broker appended a batch that it should have refused: its producer id is not kept apart",
       {{"source", listener_.source.name}, {"broker", to_string(broker_address_)}});
+}
+
+void Session::on_produce_error(const codec::ProduceError& error) {
+  counters_.errors_by_code[produce_errors::counter_of(error.code)].add();
+  BatchPlace place;
+  error.has_topic_id ? place.enter_by_id(error.topic) : place.enter_by_name(error.topic);
+  const auto* shared = thread_.server.collisions;
+  const auto name = place.topic_id && shared != nullptr ? shared->topic_names.find(*place.topic_id) : std::nullopt;
+  const bool is_lasting = produce_errors::is_lasting(error.code);
+  (is_lasting ? thread_.produce_errors : thread_.produce_retries)
+      .write(is_lasting ? log::Level::warn : log::Level::info, "the broker refused a batch",
+             {{"source", listener_.source.name},
+              {"peer", peer()},
+              {"topic", name.value_or(place.topic())},
+              {"partition", std::to_string(error.partition)},
+              {"code", std::to_string(codec::to_wire(error.code))},
+              {"reason", kafka::broker_error(error.code).what()}});
 }
 
 void Session::on_rebootstrap_required() {

@@ -109,7 +109,8 @@ Task Session::relay_requests() {
   requests_.forget_incomplete();
   set_deadline(thread_.server.config.limits.drain_timeout);
   co_await flush(*to_broker_, *broker_);
-  if (broker_->is_open()) broker_->shutdown_send();
+  // A gateway such as nginx ends the whole session when one side has closed, and would drop the responses that are due.
+  if (broker_->is_open() && in_flight_.first_request() == nullptr) broker_->shutdown_send();
   // Nobody is left to read the answers of a client that has reset its connection.
   if (is_answered() || client_side_ == ClientSide::gone) end();
 }
@@ -200,6 +201,7 @@ Task Session::relay_responses() {
     if (!window) {
       note_cause(Cause::broker);
       log_broker_end(window.error());
+      note_cut_off("the broker or a gateway has closed it");
       break;
     }
 
@@ -215,6 +217,7 @@ Task Session::relay_responses() {
       counters_.broker_faults.add();
       note_cause(Cause::broker_fault);
       log_fault(thread_.broker_faults, "connection closed: cannot parse a response", responses_.fault());
+      note_cut_off("a response cannot be parsed");
       break;
     }
     if (awaits_room_ && !in_flight_.full()) room_.cancel();
@@ -378,10 +381,13 @@ std::string Session::peer() const {
 
 void Session::log_refused_request(const char* message) {
   const auto& fault = requests_.fault();
-  (fault.is_denied ? counters_.requests_denied : counters_.client_faults).add();
-  note_cause(fault.is_denied ? Cause::denied : Cause::client_fault);
-  if (fault.is_denied)
+  const bool is_denied = fault.kind == Fault::Kind::denied;
+  (is_denied ? counters_.requests_denied : counters_.client_faults).add();
+  note_cause(is_denied ? Cause::denied : Cause::client_fault);
+  if (is_denied)
     log_fault(thread_.denials, "connection closed: a request that its client may not send", fault);
+  else if (fault.kind == Fault::Kind::over_limit)
+    log_fault(thread_.client_faults, "connection closed: a request exceeds a limit", fault);
   else
     log_fault(thread_.client_faults, message, fault);
 }

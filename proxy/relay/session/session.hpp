@@ -160,13 +160,16 @@ class Session final : private TrafficObserver {
   bool is_stuck_in_request(Clock::time_point now);
   // Asks the broker for the ids of topics that batches carry by name; between two requests.
   void ask_for_topic_ids();
+  // Before a session ends early: if that loses a response of its drain, it says so, and the proxy's stop fails.
+  // `are_responses_delivered`: those that have arrived have left, or still will.
+  void note_cut_off(const char* reason, bool are_responses_delivered = true);
   void log_broker_end(const ErrorCode& error);
   // The first one counts.
   void note_cause(Cause cause) {
     if (cause_ == Cause::failure) cause_ = cause;
   }
   void note_turn();
-  void note_pauses();
+  void note_pauses(Clock::time_point now);
   std::string peer() const;
   void log_unreachable(const config::HostPort& address, const Failure& failure);
   void log_refused_connection(const std::string& reason);
@@ -184,6 +187,7 @@ class Session final : private TrafficObserver {
   void on_null_records() override;
   void on_state_topic_protected() override;
   void on_deferred_appended() override;
+  void on_produce_error(const codec::ProduceError& error) override;
   void on_response(std::uint64_t exchanged) override;
   void on_rebootstrap_required() override;
   void on_node_left_out(std::int32_t node_id) override;

@@ -154,7 +154,18 @@ TEST_CASE("an empty batch needs no salt and keeps other errors, whereas a rebuil
   connection.send(request(13, {{0, empty}, {1, empty}, {2, StoredBatch{{1}}.bytes()}}));
   CHECK(connection.receive(response(13, {invalid_record, not_authorized, invalid_record})).bytes ==
         response(13, {0, not_authorized, 19}));
+  CHECK(connection.observer.errors == std::vector<std::pair<int, int>>{{1, not_authorized}});
   CHECK(shared.works == std::set<mapping::Identity>{{{1}, orders(), 2, {5}}});
+}
+
+TEST_CASE("the broker's errors are reported in every version, however the response is cut") {
+  const int version = GENERATE(range(3, 14));
+  for (const auto piece : support::piece_sizes()) {
+    Connection connection;
+    connection.send(request(version, {{0, StoredBatch().bytes()}, {1, StoredBatch().bytes()}}));
+    CHECK(connection.receive(response(version, {0, 10}), piece).bytes == response(version, {0, 10}));
+    CHECK(connection.observer.errors == std::vector<std::pair<int, int>>{{1, 10}});
+  }
 }
 
 TEST_CASE("with acks=0 the partitions of empty batches are removed, so that the broker keeps the connection") {

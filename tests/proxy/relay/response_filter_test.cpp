@@ -45,11 +45,9 @@ void advertise_nodes(Connection& connection, const NodeIds& nodes) {
     connection.nodes[node] = {"proxy.example.org", static_cast<std::uint16_t>(19090 + node)};
 }
 
-const codec::Endpoint* advertise_all(std::int32_t node) {
-  if (node < 0) return nullptr;
-  static std::map<std::int32_t, codec::Endpoint> endpoints;
-  const auto port = static_cast<std::uint16_t>(19090 + node);
-  return &endpoints.try_emplace(node, codec::Endpoint{"proxy.example.org", port}).first->second;
+std::optional<codec::Endpoint> advertise_all(std::int32_t node) {
+  if (node < 0) return std::nullopt;
+  return codec::Endpoint{"proxy.example.org", static_cast<std::uint16_t>(19090 + node)};
 }
 
 struct Received {
@@ -134,7 +132,7 @@ bool is_settled(Bytes frame, std::int16_t api_key, std::int16_t version) {
   bool has_addresses = false;
   const codec::Advertise advertise = [&](std::int32_t) {
     has_addresses = true;
-    return &known;
+    return std::optional(known);
   };
   const auto edits = codec::rewrite_endpoints(frame, *codec::find_api(api_key), version, advertise);
   return edits.has_value() && edits->splices.empty() && !has_addresses;

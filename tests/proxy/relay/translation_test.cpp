@@ -10,6 +10,7 @@
 #include "tests/support/batches.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/encoder.hpp"
+#include "tests/support/stored_batch.hpp"
 
 namespace proxy::translation_test {
 namespace {
@@ -111,6 +112,23 @@ TEST_CASE("leader epochs and topic ids are translated in every version of every 
                   to_hex(framed_response(api.key, version, at_client)));
         }
     }
+}
+
+TEST_CASE("an empty batch is acknowledged although its topic has another id since a switch") {
+  const auto view = view_with();
+  Connection connection({.view = &view, .rebuilds_batches = true});
+  Writer request(true);
+  request.null_string().integer<std::int16_t>(-1).integer(1000).array(1).raw(old_topic.bytes).array(1).integer(0);
+  request.bytes(support::StoredBatch{.deltas = {}}.bytes()).no_tags().no_tags().no_tags();
+  const auto response = [](const mapping::TopicId& topic, std::int16_t error_code) {
+    constexpr std::int64_t none = -1;
+    Writer out(true);
+    out.array(1).raw(topic.bytes).array(1).integer(0).integer(error_code).integer(none).integer(none).integer(none);
+    return framed_response(0, 13, out.array(0).null_string().no_tags().no_tags().integer(0).no_tags().data());
+  };
+  connection.send(framed_request(0, 13, request.data()));
+  CHECK(to_hex(connection.receive(response(new_topic, 87)).bytes) == to_hex(response(old_topic, 0)));
+  CHECK(connection.observer.errors.empty());
 }
 
 TEST_CASE("an offset is committed without a former cluster's leader epoch") {

@@ -9,6 +9,10 @@ std::size_t BufferedProduce::advance(std::span<const std::byte> window, std::siz
   frame_.insert(frame_.end(), piece.begin(), piece.end());
   if (state_ == State::receiving && frame_.size() == frame_size_) state_ = inspect();
   if (state_ == State::rebuilding) state_ = rebuild(allowance);
+  if (state_ != State::awaiting_memory)
+    waiting_since_.reset();
+  else if (!waiting_since_)
+    waiting_since_ = Clock::now();
   charge_.set(frame_.capacity() + edits_size_ + (batch_ ? batch_->memory() : 0));
   return piece.size();
 }
@@ -17,6 +21,7 @@ std::size_t BufferedProduce::advance(std::span<const std::byte> window, std::siz
 BufferedProduce::State BufferedProduce::make_buffer() {
   if (frame_size_ > MemoryShare::limit())
     return fail(
+        Fault::Kind::over_limit,
         fmt::format("`batches: rebuild` cannot buffer a request of {} bytes: raise `limits.memory_max`", frame_size_));
   if (MemoryBudget::shared().is_short() || !share_.resize(frame_size_)) return State::awaiting_memory;
   frame_.reserve(frame_size_);
@@ -25,7 +30,11 @@ BufferedProduce::State BufferedProduce::make_buffer() {
 
 BufferedProduce::State BufferedProduce::inspect() {
   auto found = find_candidates(frame_);
-  if (!found) return fail(found.error().reason);
+  if (!found) return fail(Fault::Kind::malformed, found.error().reason);
+  if (found->size() > candidates_max)
+    return fail(Fault::Kind::over_limit,
+                fmt::format("more than {} batches of one request need rebuilding: make the tool send smaller requests",
+                            candidates_max));
   if (found->empty()) return State::done;
   candidates_ = std::move(*found);
   edits_ = std::make_unique<codec::ProduceEdits>(frame_);
@@ -86,7 +95,7 @@ void BufferedProduce::leave_out(const Candidate& candidate) {
   setup_.observer.on_empty_batch();
   if (!candidate.partition.expects_response) return edits_->remove(candidate.partition);
   edits_->replace(candidate.partition, candidate.batch.size(), {});
-  emptied_.push_back(candidate.place().key);
+  emptied_.push_back(candidate.number);
 }
 
 void BufferedProduce::refuse(const Candidate& candidate, BatchDefect defect) {
@@ -94,8 +103,8 @@ void BufferedProduce::refuse(const Candidate& candidate, BatchDefect defect) {
   edits_->replace(candidate.partition, candidate.partition.records.size(), {});
 }
 
-BufferedProduce::State BufferedProduce::fail(std::string problem) {
-  problem_ = std::move(problem);
+BufferedProduce::State BufferedProduce::fail(Fault::Kind kind, std::string reason) {
+  fault_ = {.reason = std::move(reason), .kind = kind};
   return State::failed;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "codec/batch_rebuild.hpp"
+#include "proxy/relay/filters/fault.hpp"
 #include "proxy/relay/filters/rebuild/candidates.hpp"
 #include "proxy/relay/filters/rebuild/memory_share.hpp"
 #include "proxy/relay/filters/stream_setup.hpp"
@@ -10,6 +11,8 @@ namespace proxy::rebuild {
 // It works in short steps, between which the thread serves its other connections.
 class BufferedProduce {
  public:
+  using Clock = std::chrono::steady_clock;
+
   static constexpr std::size_t step_size = 128 << 10;  // bytes of records
 
   enum class State : std::uint8_t { awaiting_memory, receiving, rebuilding, done, failed };
@@ -20,13 +23,16 @@ class BufferedProduce {
   // `allowance`, and pauses when that is used up.
   std::size_t advance(std::span<const std::byte> window, std::size_t& allowance);
   State state() const { return state_; }
-  const std::string& problem() const { return problem_; }
+  const Fault& fault() const { return fault_; }
+  // For how long it has been in State::awaiting_memory.
+  Clock::duration waited(Clock::time_point now) const { return now - waiting_since_.value_or(now); }
   std::size_t place_in_queue() const { return share_.place(); }
   std::size_t held() const { return charge_.bytes(); }
 
   // These are for State::done. The broker will refuse the emptied partitions, and their client is to get success.
   std::vector<std::byte> take_frame();
-  const std::vector<PartitionKey>& emptied() const { return emptied_; }
+  // The partitions' places in the request, ascending. A switch can still change the IDs of their topics.
+  const std::vector<std::size_t>& emptied() const { return emptied_; }
 
  private:
   State make_buffer();
@@ -37,7 +43,7 @@ class BufferedProduce {
   void replace(const Candidate& candidate, std::vector<std::byte> rebuilt);
   void leave_out(const Candidate& candidate);
   void refuse(const Candidate& candidate, BatchDefect defect);
-  State fail(std::string problem);
+  State fail(Fault::Kind kind, std::string reason);
 
   const StreamSetup& setup_;
   std::size_t frame_size_;
@@ -51,8 +57,9 @@ class BufferedProduce {
   std::unique_ptr<codec::BatchRebuild> batch_;  // that candidate's
   std::unique_ptr<codec::ProduceEdits> edits_;  // null if there is no candidate
   std::size_t edits_size_ = 0;
-  std::vector<PartitionKey> emptied_;
-  std::string problem_;
+  std::vector<std::size_t> emptied_;
+  std::optional<Clock::time_point> waiting_since_;
+  Fault fault_;
 };
 
 }  // namespace proxy::rebuild

@@ -55,16 +55,25 @@ BatchPlace Candidate::place() const {
 
 Result<std::vector<Candidate>> find_candidates(std::span<std::byte> frame) {
   std::vector<Candidate> candidates;
+  std::size_t number = 0;
   const auto error = codec::for_each_partition(frame, [&](const codec::ProducePartition& partition) {
     const auto batch = batch_to_rebuild(partition.records);
-    if (!batch.empty() && candidates.size() <= candidates_max) candidates.push_back({partition, batch});
+    if (!batch.empty() && candidates.size() <= candidates_max) candidates.push_back({partition, batch, number});
+    ++number;
   });
   if (error) return Failure{error.message()};
-  if (candidates.size() > candidates_max)
-    return failure("more than {} batches of one request need rebuilding: make the tool send smaller requests",
-                   candidates_max);
-  drop_ambiguous(candidates, frame);
+  if (candidates.size() <= candidates_max) drop_ambiguous(candidates, frame);
   return candidates;
+}
+
+std::vector<PartitionKey> keys_of(std::span<std::byte> frame, std::span<const std::size_t> numbers) {
+  std::vector<PartitionKey> keys;
+  if (numbers.empty()) return keys;
+  std::size_t number = 0;
+  const auto error = codec::for_each_partition(frame, [&](const codec::ProducePartition& partition) {
+    if (std::ranges::binary_search(numbers, number++)) keys.push_back(key_of(partition));
+  });
+  return error ? std::vector<PartitionKey>() : keys;
 }
 
 }  // namespace proxy::rebuild

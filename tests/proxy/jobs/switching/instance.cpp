@@ -14,7 +14,7 @@ SimulatedInstance::SimulatedInstance(World& world, SwitchFile file, Oracle& orac
                clusters_,
                oracle,
                *faults,
-               std::bind_front(&SimulatedInstance::advertise, this),
+               [](std::int32_t node) { return codec::Endpoint{"balancer", port_of(node)}; },
                world.network.clock(file_.skew)},
       instance_(sites_, *this, context_.usage, fmt::format("instance-{}", ++world.processes)),
       mirroring_(run_mirror()) {}
@@ -77,10 +77,6 @@ Async<> SimulatedInstance::stop() {
   sessions_.clear();
   instance_.withdraw();
   return instance_.leave();
-}
-
-const codec::Endpoint* SimulatedInstance::advertise(std::int32_t node) {
-  return &endpoints_.try_emplace(node, codec::Endpoint{"balancer", port_of(node)}).first->second;
 }
 
 Async<> SimulatedInstance::run_mirror() {

@@ -36,11 +36,9 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
     co_return route_faults.at(site);
   }
   Async<switching::LoginReport> check_logins(std::size_t, bool) override { co_return logins; }
-  const codec::Endpoint* advertise(std::int32_t node);
   Async<> await_quiet();
   Async<> run_mirror();
 
-  std::map<std::int32_t, codec::Endpoint> endpoints_;
   SessionContext context_;
   std::list<SimulatedSession> sessions_;
   proxy::Signal thawed_;

@@ -63,9 +63,9 @@ void RecordingObserver::on_batch(const proxy::BatchEvent& event) {
 Connection::Connection(const Options& options)
     : in_flight(options.in_flight_max),
       mapper({options.region}),
-      advertise([this](std::int32_t node) -> const codec::Endpoint* {
+      advertise([this](std::int32_t node) {
         const auto found = nodes.find(node);
-        return found == nodes.end() ? nullptr : &found->second;
+        return found == nodes.end() ? std::nullopt : std::optional(found->second);
       }),
       pipeline({.mapper = mapper,
                 .advertise = advertise,

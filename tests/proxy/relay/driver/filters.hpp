@@ -44,6 +44,9 @@ struct RecordingObserver final : proxy::TrafficObserver {
   void on_batch(const proxy::BatchEvent& event) override;
   void on_deferred_appended() override { ++deferred_appended; }
   void on_defect(proxy::BatchDefect defect, const proxy::BatchPlace&) override { defects.push_back(defect); }
+  void on_produce_error(const codec::ProduceError& error) override {
+    errors.emplace_back(error.partition, codec::to_wire(error.code));
+  }
   void on_rebuilt_batch() override { ++rebuilt; }
   void on_empty_batch() override { ++empty; }
   void on_null_records() override { ++null_records; }
@@ -57,6 +60,7 @@ struct RecordingObserver final : proxy::TrafficObserver {
 
   std::vector<SeenBatch> batches;
   std::vector<std::int32_t> left_out;
+  std::vector<std::pair<int, int>> errors;  // of Produce responses: partition and code
   std::vector<std::pair<proxy::IdEvent, std::int64_t>> ids;
   int requests = 0, null_records = 0, responses = 0, rebootstraps = 0;
   std::vector<proxy::BatchDefect> defects;

@@ -121,7 +121,7 @@ class Connection {
   TrafficObserver observer_;
   mapping::PidMapper mapper_{mapping::shared};
   codec::Endpoint endpoint_{"proxy.example", 19092};
-  codec::Advertise advertise_ = [this](std::int32_t) { return &endpoint_; };
+  codec::Advertise advertise_ = [this](std::int32_t) { return endpoint_; };
   Undecided from_client_, from_broker_;
   Pipeline pipeline_{{mapper_, advertise_, in_flight, observer_, 100 << 20, &collisions}};
 
