@@ -171,17 +171,27 @@ groups:
             Run `mirrorpid check --connect`, which names the broker. Raise `nodes.count` or set `nodes.first_node_id`,
             and open the port.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidnodewithoutport
+      # No retry cures these codes. A new instance can count an error before its first scrape, which `rate` misses. The
+      # proxy's own refusals also count as 87, so that code is left out while the first line reports them.
       - alert: MirrorpidBatchesRefused
-        expr: sum by (job, instance, source, reason) (rate(mirrorpid_batches_refused_total[30m])) > 0
+        expr: >-
+          sum by (job, instance, source, reason) (rate(mirrorpid_batches_refused_total[30m])) > 0
+          or sum by (job, instance, source, reason) (label_replace(
+          (rate(mirrorpid_produce_errors_total{code=~"2|10|17|18|21|29|31|32|43|44|53|76|87"}[30m]) > 0
+          or (mirrorpid_produce_errors_total{code=~"2|10|17|18|21|29|31|32|43|44|53|76|87"} > 0
+          and on (job, instance) time() - process_start_time_seconds < 1800))
+          unless on (job, instance, source, code)
+          label_replace(rate(mirrorpid_batches_refused_total[30m]) > 0, "code", "87", "", ""),
+          "reason", "error $1 from the broker", "code", "(.*)"))
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Batches of {{ $labels.source }} are refused: {{ $labels.reason }}."
           description: >-
-            The proxy refuses batches, so their records are not at the destination.
+            The proxy or a broker refuses batches, so their records are not at the destination.
 
-            The log has the partition, the reason and the remedy. Apply that remedy, and copy again from the first
-            refused batch. That duplicates the later batches that have arrived.
+            The log has the partition and the reason. Remove the cause, and copy again from the first refused
+            batch. That duplicates the later batches that have arrived.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidbatchesrefused
       - alert: MirrorpidProxySlow
         expr: >-
@@ -197,16 +207,21 @@ groups:
             Compare `process_cpu_seconds_total` with the cores that the instance may use. Add cores and raise
             `limits.threads`, or add instances. If its CPU use is low, look for other load on the host.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidproxyslow
+      # With `batches: rebuild`, requests wait long before the memory is used up. The value is always the share in use.
       - alert: MirrorpidMemoryShort
-        expr: mirrorpid_memory_held_bytes / mirrorpid_memory_max_bytes > 0.8
+        expr: >-
+          mirrorpid_memory_held_bytes / mirrorpid_memory_max_bytes > 0.8
+          or (mirrorpid_memory_held_bytes / mirrorpid_memory_max_bytes and on (job, instance)
+          sum by (job, instance) (rate(mirrorpid_paused_seconds_total{waits_for="memory"}[3m])) > 0.1)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
-            Connections of {{ $labels.instance }} hold {{ $value | humanizePercentage }} of `limits.memory_max`.
+            Connections of {{ $labels.instance }} are short of memory, and hold {{ $value | humanizePercentage }} of
+            `limits.memory_max`.
           description: >-
-            The connections' buffers are near `limits.memory_max`. At that limit the proxy stops reading, and closes the
-            connections that hold the most.
+            The connections' buffers are near `limits.memory_max`, or requests keep waiting for their share of it. At
+            that limit the proxy stops reading, and closes the connections that hold the most.
 
             `mirrorpid_paused_seconds_total` shows whether clients or brokers are slow. Speed up that side, or raise
             `limits.memory_max` and the container's limit.

@@ -139,6 +139,73 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{reason="control batch"}', value: 1}]
 
+  - name: a single error of a broker is told for half an hour, unless a retry cures it
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_produce_errors_total{job="m", instance="a", source="eu", code="10"}', values: 0 1x40}
+      - {series: 'mirrorpid_produce_errors_total{job="m", instance="a", source="eu", code="87"}', values: 0 1x40}
+      - {series: 'mirrorpid_produce_errors_total{job="m", instance="a", source="eu", code="32"}', values: 7x41}
+      - {series: 'mirrorpid_produce_errors_total{job="m", instance="a", source="eu", code="6"}', values: 0+5x41}
+      - {series: 'mirrorpid_produce_errors_total{job="m", instance="a", source="eu", code="19"}', values: 0+5x41}
+      - {series: 'process_start_time_seconds{job="m", instance="a"}', values: -86400x41}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="MirrorpidBatchesRefused", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{job="m", instance="a", source="eu", reason="error 10 from the broker", severity="warning"}', value: 1}
+          - {labels: '{job="m", instance="a", source="eu", reason="error 87 from the broker", severity="warning"}', value: 1}
+      - {expr: 'ALERTS{alertname="MirrorpidBatchesRefused"}', eval_time: 35m}
+
+  - name: an error of a broker before the first scrape is told too
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_produce_errors_total{instance="a", source="eu", code="32"}', values: 1x40}
+      - {series: 'mirrorpid_produce_errors_total{instance="a", source="eu", code="10"}', values: 0x40}
+      - {series: 'process_start_time_seconds{instance="a"}', values: 0x40}
+    promql_expr_test:
+      - expr: count by (reason) (ALERTS{alertname="MirrorpidBatchesRefused", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{reason="error 32 from the broker"}', value: 1}]
+      - {expr: 'ALERTS{alertname="MirrorpidBatchesRefused"}', eval_time: 35m}
+
+  - name: a batch that the proxy makes the broker refuse is told once, and hides no other code or source
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_batches_refused_total{source="eu", reason="control batch"}', values: 0 1x20}
+      - {series: 'mirrorpid_produce_errors_total{source="eu", code="87"}', values: 0 1x20}
+      - {series: 'mirrorpid_produce_errors_total{source="eu", code="10"}', values: 0 1x20}
+      - {series: 'mirrorpid_produce_errors_total{source="us", code="87"}', values: 0 1x20}
+    promql_expr_test:
+      - expr: count by (source, reason) (ALERTS{alertname="MirrorpidBatchesRefused", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{source="eu", reason="control batch"}', value: 1}
+          - {labels: '{source="eu", reason="error 10 from the broker"}', value: 1}
+          - {labels: '{source="us", reason="error 87 from the broker"}', value: 1}
+
+  - name: full buffers and lasting waits for memory alert once for an instance, and a burst or a slow broker does not
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_memory_max_bytes{instance="full"}', values: 100x20}
+      - {series: 'mirrorpid_memory_held_bytes{instance="full"}', values: 90x20}
+      - {series: 'mirrorpid_paused_seconds_total{instance="full", source="eu", waits_for="memory"}', values: 0+60x20}
+      - {series: 'mirrorpid_memory_max_bytes{instance="waiting"}', values: 100x20}
+      - {series: 'mirrorpid_memory_held_bytes{instance="waiting"}', values: 25x20}
+      - {series: 'mirrorpid_paused_seconds_total{instance="waiting", source="eu", waits_for="memory"}', values: 0+8x20}
+      - {series: 'mirrorpid_paused_seconds_total{instance="waiting", source="us", waits_for="memory"}', values: 0+8x20}
+      - {series: 'mirrorpid_memory_max_bytes{instance="burst"}', values: 100x20}
+      - {series: 'mirrorpid_memory_held_bytes{instance="burst"}', values: 25x20}
+      - {series: 'mirrorpid_paused_seconds_total{instance="burst", source="eu", waits_for="memory"}', values: 0x4 900x15}
+      - {series: 'mirrorpid_paused_seconds_total{instance="burst", source="eu", waits_for="broker"}', values: 0+60x20}
+    promql_expr_test:
+      - expr: >-
+          sum without (alertname, alertstate)
+          (max_over_time(ALERTS{alertname="MirrorpidMemoryShort", alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{instance="full", severity="warning"}', value: 1}
+          - {labels: '{instance="waiting", severity="warning"}', value: 1}
+
   - name: lasting group lag, blocked partitions and unfinished promotions alert, and brief ones do not
     interval: 1m
     input_series:
