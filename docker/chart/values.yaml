@@ -20,7 +20,8 @@ serviceAccount:
   name: ""  # empty: the Deployment's
   annotations: {}  # such as eks.amazonaws.com/role-arn, for MSK's IAM login
 
-# It has the ports of the sources, and does not exist without any.
+# It has the ports of the sources, and does not exist without any. Sources with {node} in `nodes.advertise` need only
+# the port that they advertise.
 service:
   name: ""  # empty: the Deployment's
   type: ClusterIP  # or LoadBalancer, whose name each source then needs in `nodes.advertise`
@@ -28,6 +29,12 @@ service:
   # If the load balancer connects from its own addresses, add those.
   loadBalancerSourceRanges: []  # empty: every address, which networkPolicy then admits too
   annotations: {}
+
+# A route of Gateway API 1.5 that passes TLS through to the sources with {node} in `nodes.advertise`, as in
+# examples/gateway.yaml. The pods then see the Gateway's addresses, unless it sends the PROXY protocol.
+tlsRoute:
+  parentRefs: []  # the Gateways; empty: no route
+  hostnames: []   # empty: the sources' `tls.server_names`, and a wildcard for their nodes, such as *.hub.example
 
 # docs/deployment.md has the formula for the memory limit.
 resources:

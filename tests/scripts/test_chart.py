@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.scripts.test_deployments import DOCKER, KUBERNETES, check, configuration, documents
+from tests.scripts.test_deployments import DOCKER, KUBERNETES, check, configuration, documents, run_check
 from tests.support import mirrorpid, ports
 from tests.support.authority import Authority
 from tests.support.process import Process, temporary_directory, wait_until
@@ -16,6 +16,29 @@ from tests.support.process import Process, temporary_directory, wait_until
 CHART = DOCKER / "chart"
 EXAMPLES = sorted((CHART / "examples").glob("*.yaml"))
 MERGES = CHART / "examples" / "merges.yaml"
+GATEWAY = CHART / "examples" / "gateway.yaml"
+# The API server knows no routes by itself. This definition lets it store them, but checks none of their fields.
+ROUTE_DEFINITION = {
+    "apiVersion": "apiextensions.k8s.io/v1",
+    "kind": "CustomResourceDefinition",
+    "metadata": {
+        "name": "tlsroutes.gateway.networking.k8s.io",
+        "annotations": {"api-approved.kubernetes.io": "unapproved, a stand-in for tests"},
+    },
+    "spec": {
+        "group": "gateway.networking.k8s.io",
+        "scope": "Namespaced",
+        "names": {"kind": "TLSRoute", "plural": "tlsroutes"},
+        "versions": [
+            {
+                "name": "v1",
+                "served": True,
+                "storage": True,
+                "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
+            }
+        ],
+    },
+}
 EVERYTHING = {
     "secrets": {"env": ["passwords"], "files": ["tls"]},
     "serviceAccount": {"annotations": {"eks.amazonaws.com/role-arn": "arn:aws:iam::123456789012:role/mirror"}},
@@ -76,9 +99,18 @@ def all_values():
     return [*(("-f", example) for example in EXAMPLES), ("-f", EXAMPLES[-1], "-f", values_file(EVERYTHING))]
 
 
+def named_source(name, advertise, listen="0.0.0.0:9443"):
+    tls = {"server_names": [f"{name}.hub.example"]}
+    return {"name": name, "listen": listen, "nodes": {"advertise": advertise}, "tls": tls}
+
+
 def with_mounts(manifests):
-    """The pods' file, with a folder of one user in place of each Secret that they mount."""
+    """The pods' file, with certificates for *.hub.example, and a folder of one user in place of each other Secret."""
     path = configuration(manifests)
+    authority = Authority()
+    authority.issue("hub", "DNS:*.hub.example", days=90)
+    for mounted, name in (("hub-tls/tls.crt", "hub.pem"), ("hub-tls/tls.key", "hub.key"), (r"client-cas/\S+", "ca.pem")):
+        path.write_text(re.sub(f"/etc/mirrorpid-secrets/{mounted}", authority / name, path.read_text()))
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
         (folder / "billing.properties").write_text(
@@ -107,6 +139,65 @@ class Chart(unittest.TestCase):
         service = documents(self.render(*all_values()[-1]))["Service"]
         self.assertIn("port: 19101, targetPort: 19101}", service)
         self.assertIn("port: 443, targetPort: 19102}", service)
+
+    def ports_of(self, resources):
+        """The Service's ports with their targets, the container's ports, and those that the network policy admits."""
+        return (
+            re.findall(r"port: (\d+), targetPort: (\d+)}", resources["Service"]),
+            re.findall(r"containerPort: (\d+)}", resources["Deployment"]),
+            re.findall(r"port: (\d+)}", resources["NetworkPolicy"].partition("egress:")[0]),
+        )
+
+    def test_sources_that_are_routed_by_name_share_one_port(self):
+        for values in ({}, {"tlsRoute": None, "service": {"type": "LoadBalancer"}}):
+            with self.subTest(values=values):
+                path = self.render("-f", GATEWAY, "-f", values_file(values))
+                self.assertEqual(self.ports_of(documents(path)), ([("443", "9443")], ["9464", "9443"], ["9443", "9464"]))
+                self.assertEqual("TLSRoute" in documents(path), not values)
+                self.assertIn("advertise: eu-{node}.hub.example:443", configuration(path).read_text())
+                self.assertEqual(run_check(with_mounts(path)).stderr, "")
+
+    def test_a_shared_port_defaults_to_that_of_listen_and_can_stand_beside_ranges(self):
+        ranged = {"name": "apps", "listen": "0.0.0.0:19092", "nodes": {"first_port": 19100, "count": 1}}
+        sources = [named_source("eu", "eu-{node}.hub.example"), ranged, named_source("us", "us-{node}.hub.example:9443")]
+        resources = documents(self.render("-f", GATEWAY, "-f", values_file({"config": {"sources": sources}})))
+        self.assertEqual(self.ports_of(resources)[0], [("9443", "9443"), ("19092", "19092"), ("19100", "19100")])
+        self.assertIn("{name: mirrorpid-apps, port: 9443}", resources["TLSRoute"])
+
+    def test_the_route_leads_all_names_to_the_service(self):
+        def route(values):
+            return documents(self.render("-f", GATEWAY, "-f", values_file(values)))["TLSRoute"]
+
+        def hostnames(values):
+            return json.loads(re.search("hostnames: (.*)", route(values))[1])
+
+        self.assertIn("{name: kafka, port: 443}", route({"service": {"name": "kafka"}}))
+        self.assertIn('parentRefs: [{"name":"public","namespace":"gateways","sectionName":"kafka"}]', route({}))
+        self.assertEqual(hostnames({}), ["*.hub.example", "eu.hub.example", "us.hub.example"])
+        deep = {"config": {"sources": [named_source("eu", "b{node}-x.EU.hub.example:443")]}}
+        self.assertEqual(hostnames(deep), ["*.eu.hub.example", "eu.hub.example"])
+        variable = {"config": {"sources": [named_source("eu", "eu-{node}.${DOMAIN}:443")]}}
+        self.assertEqual(hostnames(variable | {"tlsRoute": {"hostnames": ["*.example"]}}), ["*.example"])
+
+    def test_the_notes_name_the_bootstrap_server_of_a_shared_port(self):
+        result = helm("install", "apps", CHART, "--dry-run=client", "-f", GATEWAY)
+        self.assertIn("Clients of source us use bootstrap.servers=us.hub.example:443\n", result.stdout, result.stderr)
+
+    def test_wrong_values_of_a_shared_port_are_named(self):
+        eu = named_source("eu", "eu-{node}.hub.example:443")
+        for sources, expected in (
+            ([eu | {"tls": {}}], "server_names"),
+            ([eu | {"nodes": {"advertise": "hub.example"}}], "first_port"),
+            ([eu | {"nodes": {"first_port": 19100}}], "tlsRoute needs"),
+            ([eu, named_source("us", "us-{node}.hub.example:8443")], "tlsRoute needs"),
+            ([named_source("eu", "eu-{node}.${DOMAIN}:443")], "tlsRoute.hostnames"),
+            ([named_source("eu", "eu-{node}.hub.example:${PORT}")], "write it as a number"),
+        ):
+            with self.subTest(expected=expected):
+                values = values_file({"config": {"sources": sources}})
+                result = helm("template", CHART, "--kube-version", "1.30.0", "-f", GATEWAY, "-f", values)
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn(expected, result.stderr)
 
     def test_the_network_policy_lets_the_pods_reach_their_bootstrap_servers(self):
         egress = documents(self.render(*all_values()[-1]))["NetworkPolicy"].partition("egress:")[2]
@@ -170,8 +261,10 @@ class Chart(unittest.TestCase):
     def test_wrong_values_are_named(self):
         source = {"name": "apps", "listen": "127.0.0.1:19092", "nodes": {"first_port": 19100, "count": 1}}
         twice = source | {"listen": "0.0.0.0:19100"}
+        apart = [named_source("eu", "eu-{node}.example:443"), named_source("us", "us-{node}.example:443", "0.0.0.0:9444")]
         for values, expected in (
             ({"config": {"sources": [twice]}}, "advertised twice"),
+            ({"config": {"sources": apart}}, "advertised twice"),
             ({"replica": 3}, "replica"),
             ({"config": {"sources": [source]}}, "listen"),
             ({"networkPolicy": {"enabled": True}}, "clientNamespaces"),
@@ -238,8 +331,17 @@ class Installation(unittest.TestCase):
         wait_until(lambda: helm("list", *options).returncode == 0, 300, "the API server")
         return options
 
+    def define_routes(self, server):
+        chart = temporary_directory("mirrorpid-routes-")
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: routes, version: 1.0.0}")
+        (chart / "crds").mkdir()
+        (chart / "crds" / "tlsroutes.json").write_text(json.dumps(ROUTE_DEFINITION))
+        result = helm("install", "--create-namespace", "routes", chart, *server)
+        self.assertEqual(result.returncode, 0, result.stderr)
+
     def test_every_example_installs_and_upgrades(self):
         server = [*self.start_api_server(), "--namespace", "mirrorpid"]
+        self.define_routes(server)
         for number, options in enumerate(all_values()):
             for verb in (("install", "--create-namespace"), ("upgrade", "--set", "replicas=4")):
                 result = helm(*verb, f"release-{number}", CHART, *options, *server)

@@ -6,7 +6,9 @@ import subprocess
 import textwrap
 import unittest
 
+from tests.end_to_end import pages
 from tests.support import mirrorpid
+from tests.support.authority import Authority
 from tests.support.process import temporary_directory
 
 DOCKER = mirrorpid.REPOSITORY / "docker"
@@ -26,9 +28,14 @@ def configuration(manifests):
     return path
 
 
-def check(path):
+def run_check(path):
+    """Its warnings are on standard error."""
     command = [mirrorpid.program(), "check", "--format", "json", "--config", path]
-    return json.loads(subprocess.run(command, capture_output=True, timeout=60).stdout)
+    return subprocess.run(command, capture_output=True, text=True, timeout=60)
+
+
+def check(path):
+    return json.loads(run_check(path).stdout)
 
 
 def source_ports(path):
@@ -48,6 +55,17 @@ class Configurations(unittest.TestCase):
         for path in (DOCKER / "mirrorpid.yaml", *(configuration(KUBERNETES / name) for name in ("proxy.yaml", "mirrors.yaml"))):
             with self.subTest(path=path.name):
                 self.assertEqual(check(path)["findings"], [])
+
+    def test_the_manual_s_shared_port_needs_the_certificate_that_the_manual_names(self):
+        (text,) = pages.code_blocks(pages.Page("docs/proxy.md", {}).sections["Across networks"], "yaml")
+        authority = Authority()
+        path = authority.directory / "proxy.yaml"
+        path.write_text(re.sub(r"_file: (?:\w+-)?", f"_file: {authority.directory}/", text))
+        authority.issue("hub", "DNS:*.hub.example", days=90)
+        result = run_check(path)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+        authority.issue("hub", "DNS:eu.hub.example,DNS:us.hub.example", days=90)
+        self.assertIn("does not cover eu-{node}.hub.example", run_check(path).stderr)
 
 
 class Compose(unittest.TestCase):

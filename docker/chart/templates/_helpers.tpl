@@ -33,10 +33,54 @@
 {{ (include "mirrorpid.config" . | fromYaml).admin.listen | splitList ":" | last }}
 {{- end }}
 
-{{/* A JSON list of {port, target}: where clients connect, and where the pod listens. */}}
-{{- define "mirrorpid.ports" -}}
+{{/* Of a source: not empty if it is routed by name, so that its bootstrap server and all its nodes have one port. */}}
+{{- define "mirrorpid.isRoutedByName" -}}
+{{ if contains "{node}" (.nodes.advertise | default "") }}true{{ end }}
+{{- end }}
+
+{{/* Of a source that is routed by name: the port to which its clients connect. */}}
+{{- define "mirrorpid.advertisedPort" -}}
+{{- if regexMatch `:\$\{[^}]*\}$` .nodes.advertise }}
+{{- fail (printf "the port of source %s is unknown: write it as a number in nodes.advertise" .name) }}
+{{- end }}
+{{- regexFind ":[0-9]+$" .nodes.advertise | default .listen | splitList ":" | last }}
+{{- end }}
+
+{{/* The entries of mirrorpid.ports for the sources that are routed by name, each only once. */}}
+{{- define "mirrorpid.sharedPorts" -}}
 {{- $ports := list }}
 {{- range .Values.config.sources }}
+{{- if include "mirrorpid.isRoutedByName" . }}
+{{- $port := include "mirrorpid.advertisedPort" . | int }}
+{{- $ports = append $ports (dict "port" $port "target" (splitList ":" .listen | last | int)) }}
+{{- end }}
+{{- end }}
+{{- $ports | uniq | toJson }}
+{{- end }}
+
+{{/* A JSON list of the names of those sources. A route's wildcard stands for whole labels, up to that with {node}. */}}
+{{- define "mirrorpid.hostnames" -}}
+{{- $names := list }}
+{{- range .Values.config.sources }}
+{{- if include "mirrorpid.isRoutedByName" . }}
+{{- $host := regexReplaceAll ":[0-9]+$" .nodes.advertise "" }}
+{{- $names = append $names (regexReplaceAll `^.*\{node\}[^.]*` $host "*" | lower) }}
+{{- range join "," .tls.server_names | splitList "," }}{{ $names = append $names (trim . | lower) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- range $names }}
+{{- if not (regexMatch `^(\*\.)?[a-z0-9.-]+$` .) }}
+{{- fail (printf "a route cannot have the name %s: list the names in tlsRoute.hostnames" .) }}
+{{- end }}
+{{- end }}
+{{- $names | uniq | toJson }}
+{{- end }}
+
+{{/* A JSON list of {port, target}: where clients connect, and where the pod listens. */}}
+{{- define "mirrorpid.ports" -}}
+{{- $ports := include "mirrorpid.sharedPorts" . | fromJsonArray }}
+{{- range .Values.config.sources }}
+{{- if include "mirrorpid.isRoutedByName" . }}{{ continue }}{{ end }}
 {{- $listen := splitList ":" .listen | last | int }}
 {{- $ports = append $ports (dict "port" $listen "target" $listen) }}
 {{- $first := int .nodes.first_port }}

@@ -69,6 +69,11 @@ spec:
           {{- end }}
           ports:
             - {name: admin, containerPort: {{ include "mirrorpid.adminPort" . }}}
+            {{- $shared := list }}
+            {{- range include "mirrorpid.sharedPorts" . | fromJsonArray }}{{ $shared = append $shared .target }}{{ end }}
+            {{- range uniq $shared }}
+            - {name: kafka-{{ . }}, containerPort: {{ . }}}
+            {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: admin}
             periodSeconds: 1
