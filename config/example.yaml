@@ -62,6 +62,11 @@ sources:
       first_port: 19100
       first_node_id: 0  # the default
       count: 100        # the default
+    # Or one port for all nodes, which sources with the same `listen` share. The client's TLS server name then chooses
+    # the source and the node, so `tls` and its `server_names` are required. DNS and the certificate need *.hub.example.
+    # nodes: {advertise: "eu-{node}.hub.example:443"}  # without a port: that of `listen`; no digit beside {node}
+    # tls: {cert_file: /etc/mirrorpid/hub.pem, key_file: /etc/mirrorpid/hub.key, server_names: [eu.hub.example]}
+
     # Who may connect, and what they may do. Without these keys: everybody, and all that the brokers allow.
     allow_clients: [10.1.0.0/16, "fd00::/8", 127.0.0.1]  # the last for `mirrorpid health`
     connections_max: 1000

@@ -33,6 +33,11 @@ def nodes(schema=SCHEMA, path=()):
             yield from nodes(child, (*path, key))
 
 
+def required_keys(schema):
+    """Those of a section's ordinary form, in which no `if` applies."""
+    return schema.get("required", []) + (required_keys(schema["else"]) if "else" in schema else [])
+
+
 def text_with(path, value):
     """A file with nothing but this value, which stands with its key on line 2."""
     text = json.dumps(value)
@@ -65,8 +70,7 @@ class Parser(unittest.TestCase):
             with self.subTest(path):
                 problems = self.problems(path, {UNKNOWN: 1})
                 self.assertCountEqual(re.search("known here: (.*)", problems)[1].split(", "), schema["properties"])
-                required = schema.get("else", schema).get("required", [])
-                self.assertCountEqual(re.findall(r"required key '(\w+)'", problems), required)
+                self.assertCountEqual(re.findall(r"required key '(\w+)'", problems), required_keys(schema))
                 self.assertIs(schema["additionalProperties"], False)
 
     def test_what_an_editor_offers_is_accepted(self):
