@@ -109,7 +109,8 @@ def with_mounts(manifests):
     path = configuration(manifests)
     authority = Authority()
     authority.issue("hub", "DNS:*.hub.example", days=90)
-    for mounted, name in (("hub-tls/tls.crt", "hub.pem"), ("hub-tls/tls.key", "hub.key"), (r"client-cas/\S+", "ca.pem")):
+    files = {"hub-tls/tls.crt": "hub.pem", "hub-tls/tls.key": "hub.key", r"client-cas/\S+": "ca.pem"}
+    for mounted, name in files.items():
         path.write_text(re.sub(f"/etc/mirrorpid-secrets/{mounted}", authority / name, path.read_text()))
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
@@ -152,14 +153,15 @@ class Chart(unittest.TestCase):
         for values in ({}, {"tlsRoute": None, "service": {"type": "LoadBalancer"}}):
             with self.subTest(values=values):
                 path = self.render("-f", GATEWAY, "-f", values_file(values))
-                self.assertEqual(self.ports_of(documents(path)), ([("443", "9443")], ["9464", "9443"], ["9443", "9464"]))
+                expected = [("443", "9443")], ["9464", "9443"], ["9443", "9464"]
+                self.assertEqual(self.ports_of(documents(path)), expected)
                 self.assertEqual("TLSRoute" in documents(path), not values)
                 self.assertIn("advertise: eu-{node}.hub.example:443", configuration(path).read_text())
                 self.assertEqual(run_check(with_mounts(path)).stderr, "")
 
     def test_a_shared_port_defaults_to_that_of_listen_and_can_stand_beside_ranges(self):
         ranged = {"name": "apps", "listen": "0.0.0.0:19092", "nodes": {"first_port": 19100, "count": 1}}
-        sources = [named_source("eu", "eu-{node}.hub.example"), ranged, named_source("us", "us-{node}.hub.example:9443")]
+        sources = [named_source("eu", "eu-{node}.example"), ranged, named_source("us", "us-{node}.example:9443")]
         resources = documents(self.render("-f", GATEWAY, "-f", values_file({"config": {"sources": sources}})))
         self.assertEqual(self.ports_of(resources)[0], [("9443", "9443"), ("19092", "19092"), ("19100", "19100")])
         self.assertIn("{name: mirrorpid-apps, port: 9443}", resources["TLSRoute"])
@@ -261,7 +263,7 @@ class Chart(unittest.TestCase):
     def test_wrong_values_are_named(self):
         source = {"name": "apps", "listen": "127.0.0.1:19092", "nodes": {"first_port": 19100, "count": 1}}
         twice = source | {"listen": "0.0.0.0:19100"}
-        apart = [named_source("eu", "eu-{node}.example:443"), named_source("us", "us-{node}.example:443", "0.0.0.0:9444")]
+        apart = [named_source("eu", "e{node}.example:443"), named_source("us", "u{node}.example:443", "0.0.0.0:9444")]
         for values, expected in (
             ({"config": {"sources": [twice]}}, "advertised twice"),
             ({"config": {"sources": apart}}, "advertised twice"),
