@@ -374,7 +374,7 @@ int serve(const std::string& config_path, bool joins) {
   const bool all_through = service.stop(shared);
   log_totals(service);
   if (!all_through) {
-    log::error("stopped with requests unanswered: `limits.drain_timeout` expired");
+    log::error("stopped with requests unanswered: the errors above name the connections and the cause");
     show_failure(supervisor, last_logged_error());
     return exit_failed;
   }

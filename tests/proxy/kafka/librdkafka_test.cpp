@@ -67,6 +67,8 @@ std::optional<rd_kafka_resp_err_t> in_librdkafka(codec::Code code) {
     case not_coordinator: return RD_KAFKA_RESP_ERR_NOT_COORDINATOR;
     case invalid_topic: return RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION;
     case record_list_too_large: return RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
+    case invalid_required_acks: return RD_KAFKA_RESP_ERR_INVALID_REQUIRED_ACKS;
+    case unsupported_compression_type: return RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE;
     case not_enough_replicas: return RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS;
     case illegal_generation: return RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION;
     case inconsistent_group_protocol: return RD_KAFKA_RESP_ERR_INCONSISTENT_GROUP_PROTOCOL;
