@@ -29,7 +29,7 @@ std::string file(const std::string& sources) {
 
 TEST_CASE("a server name leads to one source and node, or to none") {
   const auto loaded = load(file(eu + source("us", "advertise: 'b{node}.us-2.test'", "us.hub.test")));
-  REQUIRE(lines(loaded.problems) == Lines{});
+  REQUIRE(loaded.problems.empty());
   NameRoutes routes;
   for (std::size_t index = 0; index < 2; ++index) routes.add(index, loaded.config.sources.at(index));
   CHECK(routes.find("eu-7.hub.test") == Route{0, 7});

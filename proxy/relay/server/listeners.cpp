@@ -89,7 +89,7 @@ Result<> Listeners::bind(OpenListeners& open, std::size_t held_by_others) {
 Result<> Listeners::listen() {
   for (auto& listener : listeners_) {
     ErrorCode error;
-    listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
+    std::ignore = listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
     if (error) return failure("cannot listen on {}: {}", to_string(listener.context.bound), error.message());
   }
   return {};
@@ -179,7 +179,7 @@ void Listeners::accept_rest(Listener& listener) {
     ErrorCode error;
     tcp::socket socket(io_);
     tcp::endpoint from;
-    listener.acceptor.accept(socket, from, error);
+    std::ignore = listener.acceptor.accept(socket, from, error);
     if (error == asio::error::interrupted || error == asio::error::connection_aborted) continue;
     if (error) break;
     route(std::move(socket), from, listener);
