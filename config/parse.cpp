@@ -228,7 +228,8 @@ Parsed<HostPort> parse_advertised_address(std::string_view text) {
 Parsed<std::string> parse_advertised_host(std::string_view text) {
   const bool bracketed = text.starts_with('[') && text.ends_with(']');
   const std::string_view inner = bracketed ? text.substr(1, text.size() - 2) : text;
-  if (!bracketed && parse_host_port(text).value) return {{}, "must be a host alone: the ports follow from first_port"};
+  if (!bracketed && parse_host_port(text).value)
+    return {{}, "must be a host alone: the ports follow from first_port. For one shared port, put {node} in the name"};
   auto parsed = parse_host(inner, bracketed || is_ip_address(std::string(inner), AF_INET6));
   if (parsed.value && is_wildcard(*parsed.value)) return {{}, std::string(wildcard_problem)};
   return parsed;

@@ -41,7 +41,9 @@ void Ports::check(Reader& reader) {
                                                   to_string(earlier->place), what));
       };
       if (bind_the_same(*earlier, *later)) {
-        complain("would bind the same port");
+        complain(earlier->is_shared || later->is_shared
+                     ? "would bind the same port. To share it, sources need {node} in 'advertise' and an equal 'listen'"
+                     : "would bind the same port");
       } else if (advertise_the_same(*earlier, *later)) {
         complain("would be advertised under the same address");
       }

@@ -73,9 +73,9 @@ void check_pair(Reader& reader, const NamedSource& earlier, const NamedSource& l
     for (const auto& other : earlier.names)
       if (names_overlap(name.pattern, other.pattern))
         return reader.complain(name.place,
-                               fmt::format("this name and that of source '{}' at {} overlap, so a client could get the "
+                               fmt::format("'{}' and '{}' of source '{}' at {} overlap, so a client could get the "
                                            "wrong source's region: give each source its own names",
-                                           earlier.source.name, to_string(other.place)));
+                                           name.pattern, other.pattern, earlier.source.name, to_string(other.place)));
 }
 
 }  // namespace

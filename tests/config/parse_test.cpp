@@ -134,7 +134,8 @@ TEST_CASE("what clients are told cannot be a wildcard address") {
   CHECK(parse_advertised_host("proxy.test").value == "proxy.test");
   CHECK(parse_advertised_host("::1").value == "::1");
   CHECK(parse_advertised_host("[::1]").value == "::1");
-  CHECK(parse_advertised_host("proxy.test:9092").problem == "must be a host alone: the ports follow from first_port");
+  CHECK(parse_advertised_host("proxy.test:9092").problem ==
+        "must be a host alone: the ports follow from first_port. For one shared port, put {node} in the name");
 }
 
 TEST_CASE("a file must exist, be readable, and be a file") {
