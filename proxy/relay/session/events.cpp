@@ -69,6 +69,7 @@ void Session::note_pauses(Clock::time_point now) {
 
 void Session::on_response(std::uint64_t exchanged) {
   counters_.responses.add();
+  responded_at_ = ready_at;
   thread_.turn_size.note_exchange(exchanged);
   first_answer_deadline_ = Clock::time_point::max();
 }

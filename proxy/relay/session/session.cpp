@@ -333,6 +333,14 @@ void Session::ask_for_topic_ids() {
 asio::awaitable<void> Session::linger() {
   if (!client_.is_open()) co_return;
   advance(Phase::over);
+  // A gateway such as nginx closes both directions at once. The client's next write then fails, and it drops responses
+  // that it has not read. A client with acks=0 would lose what it writes during this pause.
+  if (is_draining() && client_side_ == ClientSide::open && !requests_.has_sent_unanswered() &&
+      Clock::now() < responded_at_ + reading_time) {
+    asio::steady_timer pause(client_.socket().get_executor(), responded_at_ + reading_time);
+    co_await pause.async_wait(no_throw);
+    if (!client_.is_open()) co_return;
+  }
   client_.shutdown_send();
   if (client_side_ != ClientSide::open) co_return;
   deadline_ = Clock::now() + linger_timeout;  // which closes the client's side

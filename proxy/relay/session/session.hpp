@@ -84,6 +84,7 @@ class Session final : private TrafficObserver {
   static constexpr std::chrono::seconds first_answer_timeout{10};
   static constexpr std::chrono::minutes broker_pause_max{2};  // without reading; no client waits longer for an answer
   static constexpr std::chrono::seconds linger_timeout{2};
+  static constexpr std::chrono::milliseconds reading_time{300};  // for a client, before a drain closes its connection
   static constexpr std::chrono::seconds rest_timeout{
       3};  // when stopping: for the next bytes of a request that has begun
   static constexpr std::chrono::milliseconds question_interval{100};
@@ -244,6 +245,7 @@ class Session final : private TrafficObserver {
   Clock::time_point first_answer_deadline_ = Clock::time_point::max();
   std::uint64_t heard_ = 0;  // the client's position() when a draining session looked at it last
   Clock::time_point heard_at_ = Clock::time_point::max();
+  Clock::time_point responded_at_ = Clock::time_point::min();
   SessionQueue::Place place_;
 };
 
