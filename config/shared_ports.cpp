@@ -56,6 +56,8 @@ std::vector<ServedName> check_own_names(Reader& reader, const Source& source, co
     if (parse_ip_address(names.back().pattern))
       reader.complain(names.back().place, "clients send no server name for an IP address: use a host name");
   }
+  for (const auto& name : names)
+    if (name.pattern.ends_with('.')) reader.complain(name.place, "a server name has no final dot: remove it");
   return names;
 }
 

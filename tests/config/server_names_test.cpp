@@ -87,6 +87,8 @@ TEST_CASE("a source that cannot share the port is refused at its line") {
       {source("us", nodes, "'*.hub.test'"), 14, "overlap"},
       {source("us", nodes, "EU.hub.test", "0.0.0.0:9444"), 14, "overlap"},
       {source("us", nodes, "10.1.2.3"), 14, "IP address"},
+      {source("us", nodes, "us.hub.test."), 14, "no final dot"},
+      {source("us", "advertise: 'us-{node}.hub.test.'", "us.hub.test"), 13, "no final dot"},
       {source("us", nodes + ", first_port: 1", "us.hub.test"), 13, "'first_port' cannot stand beside {node}"},
       {source("us", "advertise: 'us-{id}.hub.test'", "us.hub.test"), 13, "only around one {node}"},
       {source("us", "advertise: 'us1{node}.hub.test'", "us.hub.test"), 13, "a digit beside {node}"},

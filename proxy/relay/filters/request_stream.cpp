@@ -54,6 +54,8 @@ std::string_view guess_protocol(std::span<const std::byte> bytes) {
   };
   if (begins_with("\x16\x03")) return ": a TLS handshake, but this listener is plain (set tls, or use a plain client)";
   if (begins_with("\x15\x03")) return ": a TLS alert, but this listener is plain";
+  if (begins_with("PROX") || begins_with("\r\n\r\n"))
+    return ": a PROXY header, but `proxy_protocol.accept_from` does not list this address";
   for (const auto* method : {"GET ", "POST", "PUT ", "HEAD"})
     if (begins_with(method)) return ": an HTTP request, but this is a Kafka listener";
   return "";

@@ -51,7 +51,7 @@ void Listeners::plan() {
       auto*& port = shared[{config::canonical_host(listen.host), listen.port}];
       if (port == nullptr) {
         auto& added = listeners_.emplace_back(Listener{{source, std::nullopt, listen}, tcp::acceptor(io_)});
-        port = &added.shared.emplace(NameRouter::Port{added.context});
+        port = &added.shared.emplace(NameRouter::Port{added.context, counters_[source.index]});
       }
       port->routes.add(source.index, source.config);
       continue;

@@ -112,6 +112,7 @@ void NameRouter::judge(Waiting& waiting, std::span<const std::byte> bytes) {
 }
 
 void NameRouter::refuse(Waiting& waiting, const std::string& reason) {
+  waiting.port.counters.disconnects[static_cast<std::size_t>(Cause::tls)].add();
   refusals_.write(
       log::Level::warn, "TLS handshake failed",
       {{"listener", to_string(waiting.port.first.bound)}, {"peer", to_text(waiting.client)}, {"reason", reason}});

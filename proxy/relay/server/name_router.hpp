@@ -24,6 +24,7 @@ class NameRouter {
 
   struct Port {
     const ListenerContext& first;  // of any of its sources, which all have the same address and balancers
+    Counters& counters;            // of that source, for the clients that name none
     config::NameRoutes routes = {};
   };
 

@@ -74,7 +74,7 @@ void Worker::drain(std::set<std::string> sources) {
     context_.sessions.for_each([&](Session& session) {
       if (sources.contains(session.source())) session.drain();
     });
-    context_.draining_sources = std::move(sources);
+    context_.draining_sources.merge(sources);
   });
 }
 
