@@ -56,6 +56,10 @@ class Authority:
     def _openssl(*arguments):
         subprocess.run(["openssl", *arguments], check=True, capture_output=True, stdin=subprocess.DEVNULL, timeout=60)
 
+    def files(self, name):
+        """A certificate and its key, as the configuration names them."""
+        return {"cert_file": self / f"{name}.pem", "key_file": self / f"{name}.key"}
+
     def client_context(self, certificate=None):
         context = ssl.create_default_context(cafile=self / "ca.pem")
         if certificate:

@@ -66,6 +66,29 @@ class Source:
         }
 
 
+@dataclasses.dataclass(kw_only=True)
+class NamedSource(Source):
+    """A source that is routed by SNI: NAME.DOMAIN is its bootstrap name, and NAME-N.DOMAIN that of node N. Sources
+    with the same `listen_port` share it."""
+
+    listen_port: int
+    tls: dict  # without `server_names`
+    domain: str = "hub.example"
+    advertised_port: int = 0  # 0: that of `listen`
+
+    def server_name(self, node=None):
+        return f"{self.name}.{self.domain}" if node is None else f"{self.name}-{node}.{self.domain}"
+
+    def port_of(self, node):
+        return self.listen_port
+
+    def config(self):
+        port = f":{self.advertised_port}" if self.advertised_port else ""
+        nodes = {"advertise": self.server_name("{node}") + port}
+        tls = {"server_names": [self.server_name()], **self.tls}
+        return super().config() | {"nodes": nodes, "tls": tls} | self.extra
+
+
 class Mirrorpid:
     def __init__(self, sources, bootstrap, extra=None, args=(), env=None, wrapper=()):
         """`extra` holds more top-level keys of the configuration, or other values for those that are written here.
@@ -156,9 +179,9 @@ class Mirrorpid:
         raise RuntimeError(f"mirrorpid ended at once: exit code {self.process.exit_code}\n{self.process.log_tail()}")
 
     def _accepts(self):
-        for source in self.sources.values():
+        for port in {source.listen_port for source in self.sources.values()}:
             try:
-                socket.create_connection(("127.0.0.1", source.listen_port), 1).close()
+                socket.create_connection(("127.0.0.1", port), 1).close()
             except OSError:
                 return False
         return True
