@@ -72,6 +72,15 @@ class Clients(FaultCase):
             with self.subTest(size):
                 self.assert_closed_with(struct.pack(">i", size), f"frame size {size}", "offset=0")
 
+    def test_the_log_names_the_limit_of_size_that_a_request_exceeds(self):
+        texts = ("connection closed: a request exceeds a limit", "limits.frame_size_max")
+        self.assert_closed_with(struct.pack(">i", LIMIT + 1), *texts)
+        client, _ = self.session()
+        lines = log_size(self.proxy)
+        client.send_bytes(struct.pack(">i", LIMIT + 1))
+        self.assertEqual(client.read_to_end(), b"")
+        wait_for_log(self.proxy, *texts, after=lines)
+
     def test_versions_that_the_proxy_cannot_read_are_refused_before_a_broker_is_dialled(self):
         for key, version in ((0, 14), (0, -1), (3, 99), (60, 3), (999, -5)):
             with self.subTest(key=key, version=version):
@@ -122,11 +131,11 @@ class Clients(FaultCase):
             client.send("ListOffsets", 1)
         client.send_bytes(struct.pack(">i", -1) + bytes(400_000))  # closing on unread bytes would lose the answers
         requests = [upstream.request() for _ in range(3)]
-        self.assertEqual(upstream.recv(1), b"")  # no more comes
+        wait_for_log(self.proxy, "frame size -1", f"peer=127.0.0.1:{client.sock.getsockname()[1]} ")
         for request in requests:
             upstream.answer(request)
         self.assertEqual([client.response("ListOffsets", 1)[0] for _ in range(3)], [2, 3, 4])
-        self.assertEqual(client.read_to_end(), b"")
+        self.assertEqual((client.read_to_end(), upstream.read_to_end()), (b"", b""))
         poller = select.poll()
         poller.register(client.sock, 0)  # a reset is told unasked
         self.assertEqual(poller.poll(200), [])

@@ -121,6 +121,42 @@ class Rebuild(SessionCase):
         self.assertEqual((b"", b""), (stalled.read_to_end(), stalled_upstream.read_to_end()))
         wait_for_log(self.proxy, "connection closed", "memory")
 
+    def assert_wait_is_reported(self, body):
+        """Of a request behind an incomplete one. Returns its session, once that no longer has to wait."""
+
+        def paused():
+            return prometheus.scrape(self.admin).get("mirrorpid_paused_seconds_total", waits_for="memory")
+
+        self.start(frame_size_max="10MiB")
+        client, upstream = self.session()
+        blocker, _ = self.begin_large_request()
+        self.assertEqual(0, paused())
+        self.background.submit(client.send, "Produce", 9, body)
+        wait_for_log(self.proxy, " warning ", "a request waits for memory", "source=eu")
+        wait_until(paused, TIMEOUT, "the wait to be counted")
+        blocker.reset()
+        return client, upstream
+
+    def test_a_request_that_waits_for_memory_to_arrive_in_is_logged_and_counted(self):
+        records = batch(payload=bytes(MIB // 8))
+        partitions = [{"index": index, "records": records} for index in range(72)]
+        body = {"topic_data": [{"name": "orders", "partition_data": partitions}]}
+        batches, error = respond(*self.assert_wait_is_reported(body))
+        self.assertEqual((1, 0), (len(batches), error))
+
+    def test_a_request_that_waits_for_memory_to_be_rebuilt_in_is_logged_and_counted(self):
+        session = self.assert_wait_is_reported(produce(expanding_batch(window_log=27)))
+        self.assertEqual(([], INVALID_RECORD), respond(*session))
+
+    def test_the_log_names_the_limit_of_memory_that_a_request_exceeds(self):
+        self.start()
+        client, _ = self.session()
+        frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch()))
+        client.send_bytes((90 * MIB).to_bytes(4, "big") + frame[4:])
+        self.assertEqual(b"", client.read_to_end())
+        wait_for_log(self.proxy, "connection closed: a request exceeds a limit", "limits.memory_max")
+        self.assertNotIn("cannot parse", self.proxy.log())
+
     def test_a_request_that_is_being_rebuilt_at_sigterm_is_delivered(self):
         self.start(frame_size_max="1100MiB", drain_timeout=f"{REBUILD_TIMEOUT}s")
         client, upstream = self.session()

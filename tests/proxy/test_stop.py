@@ -94,11 +94,10 @@ class ClientEnds(StopCase):
             client.send("ListOffsets", 1)
         client.end()
         requests = [upstream.request() for _ in range(3)]
-        self.assertEqual(upstream.recv(1), b"")  # the end has come through
         for request in requests:
             upstream.answer(request)
         self.assertEqual([client.response("ListOffsets", 1)[0] for _ in range(3)], [2, 3, 4])
-        self.assertEqual(client.read_to_end(), b"")
+        self.assertEqual((client.read_to_end(), upstream.read_to_end()), (b"", b""))
 
     def test_an_end_inside_a_frame_ends_the_session(self):
         client, upstream = self.session()
@@ -153,10 +152,10 @@ class BrokerEnds(StopCase):
 
     def test_an_answer_before_the_request_has_come_in_whole_is_no_trouble(self):
         client, upstream = self.session()
-        frame = kafka_wire.request_frame("Produce", 9, 9, produce(batch()))
+        frame = kafka_wire.request_frame("ListOffsets", 1, 9, {})  # its response is passed on as it arrives
         client.send_bytes(frame[:-1])
-        upstream.read(100)
-        response = kafka_wire.response_frame("Produce", 9, 9, {})
+        upstream.read(len(frame) - 1)
+        response = kafka_wire.response_frame("ListOffsets", 1, 9, {"topics": [{"name": "orders"}]})
         upstream.send_bytes(response[:-1])
         received = client.read(len(response) - 1)
         client.end()
@@ -165,6 +164,20 @@ class BrokerEnds(StopCase):
         upstream.close()
         self.assertEqual((received + client.read_to_end())[: len(response)], response)
         self.session()  # the proxy goes on
+
+    def test_a_produce_response_before_the_request_has_come_in_whole_is_no_trouble(self):
+        client, upstream = self.session()
+        client.send_bytes(kafka_wire.request_frame("Produce", 9, 9, produce(batch()))[:-1])
+        upstream.read(100)
+        response = kafka_wire.response_frame("Produce", 9, 9, {})
+        upstream.send_bytes(response[:-1])
+        upstream.wait_sent()
+        client.end()
+        upstream.read_to_end()
+        upstream.send_bytes(response[-1:])
+        upstream.close()
+        self.assertIn(client.read_to_end(), (b"", response))  # it is read whole, so no part of it arrives
+        self.session()
 
 
 class Terminated(StopCase):
