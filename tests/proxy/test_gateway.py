@@ -5,6 +5,7 @@ response is a duplicate."""
 
 import signal
 import struct
+import time
 import unittest
 
 from tests.proxy.peers import (
@@ -70,6 +71,17 @@ class BehindNginx(SessionCase):
     def test_a_stop_delivers_every_response(self):
         self.begin_stop()
         self.assert_all_are_answered()
+        self.assertNotIn(UNANSWERED, self.proxy.wait_for_end(TIMEOUT))
+
+    def test_a_stop_gives_the_client_time_to_read_its_last_response(self):
+        """A gateway before the proxy would close both directions, and the client's next write would fail."""
+        self.begin_stop()
+        self.answer(self.requests[:-1])
+        before = time.monotonic()
+        self.answer(self.requests[-1:])
+        self.assertEqual(self.tool.read_to_end(), b"")
+        self.assertGreater(time.monotonic() - before, 0.25)
+        self.tool.close()
         self.assertNotIn(UNANSWERED, self.proxy.wait_for_end(TIMEOUT))
 
     def test_a_stop_does_not_wait_for_a_response_to_acks_0(self):

@@ -176,6 +176,13 @@ class Settings(SharedPortCase):
         for metric in ("mirrorpid_batches_mapped_total", "mirrorpid_connections_total"):
             self.assertEqual([samples.get(metric, source=source) for source in ("eu", "us")], [1, 2], metric)
 
+    def test_a_client_with_an_unknown_name_is_counted_for_the_port_s_first_source(self):
+        admin = ports.free_ports()
+        self.start(extra={"admin": {"listen": f"127.0.0.1:{admin}"}})
+        self.assert_unrecognized("ap.hub.example")
+        wait_for_log(self.proxy, "warn", "TLS handshake failed")
+        self.assertEqual(prometheus.scrape(admin).get("mirrorpid_disconnects_total", source="eu", cause="tls"), 1)
+
 
 class ClientCertificates(SharedPortCase):
     def test_a_certificate_opens_its_own_source_and_no_other(self):
