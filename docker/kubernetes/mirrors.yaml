@@ -99,7 +99,7 @@ spec:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 80
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
