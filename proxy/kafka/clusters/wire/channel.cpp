@@ -150,7 +150,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
       if (throttle.count() <= 0) continue;
       // Jobs notice a quota by their responses, and get none during such a pause.
       if (throttle >= std::chrono::seconds(30))
-        log::warn("a quota at the broker pauses a connection. Raise the quota; only a restart ends this pause early",
+        log::warn("a quota at the broker pauses a connection: raise the quota of this user or client ID",
                   {{"broker", name}, {"seconds", std::to_string(throttle.count() / 1000)}});
       // The broker mutes the connection meanwhile, so the requests in flight must not time out.
       throttled_until = loop.now() + throttle;
