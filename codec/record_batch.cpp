@@ -58,6 +58,8 @@ void clear_attributes(RecordBatchHeader& batch, std::int16_t bits) {
 
 void make_refusable(RecordBatchHeader& batch) {
   batch.base_offset = 1;
+  // A second call must not restore the checksum, as it would if this inverted bits.
+  batch.crc = batch.crc == 0 ? 1 : 0;
 }
 
 }  // namespace codec

@@ -84,8 +84,9 @@ void replace_header(const RecordBatchHeader& before, RecordBatchHeader& after);
 // Clears bits of the attributes, and repairs the checksum in the same way.
 void clear_attributes(RecordBatchHeader& batch, std::int16_t bits);
 
-// Makes every broker answer INVALID_RECORD (87) for the batch's partition and nothing else: a client's batch begins at
-// offset 0, and the offset is not covered by the checksum.
+// Makes a broker refuse the batch's partition and nothing else. Apache Kafka responds with INVALID_RECORD (87), because
+// a client's batch must begin at offset 0. A broker that does not check that finds a wrong checksum: CORRUPT_MESSAGE
+// (2).
 void make_refusable(RecordBatchHeader& batch);
 
 }  // namespace codec

@@ -5,7 +5,7 @@
 
 namespace mapping {
 
-// What becomes of a record batch. One that does not go on is made refusable in place, so that every broker answers
+// What becomes of a record batch. One that does not go on is made refusable in place, so that its client gets
 // INVALID_RECORD (87) for it; of a deferred one the proxy turns that answer into a retriable error.
 enum class Outcome : std::uint8_t {
   // It goes on.

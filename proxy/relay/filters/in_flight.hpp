@@ -54,6 +54,7 @@ struct PendingResponse {
   std::vector<DeferredPartition> deferred = {};
   std::vector<MappedMarker> markers = {};
   std::vector<PartitionKey> emptied = {};  // of Produce: their batches had no records, so INVALID_RECORD means success
+  std::vector<PartitionKey> refusable = {};  // of Produce: the broker must not append their batches
   std::vector<CarriedPartition> carried = {};
   std::vector<std::int64_t> stored_ids = {};  // the response to a codec::id_query
 };
@@ -93,6 +94,12 @@ class InFlight {
   }
   void add_emptied(PartitionKey partition) {
     queue_.back().emptied.push_back(partition);
+    charge_.set(charge_.bytes() + sizeof(PartitionKey));
+  }
+  void add_refusable(PartitionKey partition) {
+    auto& refusable = queue_.back().refusable;
+    if (!refusable.empty() && refusable.back() == partition) return;
+    refusable.push_back(partition);
     charge_.set(charge_.bytes() + sizeof(PartitionKey));
   }
   void add_stored_id(mapping::ProducerId id) {
@@ -135,7 +142,8 @@ class InFlight {
   void forget(const PendingResponse& pending) {
     charge_.set(charge_.bytes() - pending.deferred.size() * sizeof(DeferredPartition) -
                 pending.markers.size() * sizeof(MappedMarker) - pending.carried.size() * sizeof(CarriedPartition) -
-                pending.stored_ids.size() * sizeof(std::int64_t) - pending.emptied.size() * sizeof(PartitionKey));
+                pending.stored_ids.size() * sizeof(std::int64_t) -
+                (pending.emptied.size() + pending.refusable.size()) * sizeof(PartitionKey));
   }
 
   MemoryCharge charge_;

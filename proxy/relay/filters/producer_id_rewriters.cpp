@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "codec/frame.hpp"
+#include "proxy/relay/filters/refusal.hpp"
 #include "proxy/relay/filters/response_reader.hpp"
 
 namespace proxy {
@@ -96,7 +97,7 @@ bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPl
     }
   }
   if (is_deferred(decision.outcome) || is_refused(decision.outcome))
-    codec::make_refusable(batch);
+    refuse_batch(batch, place.key, is_answered, setup_.in_flight);
   else if (leaves_transaction)
     setup_.observer.on_source_transaction(place);
   if (decision.pid != facts.pid) codec::rewrite_producer_id(batch, decision.pid.value);
@@ -160,11 +161,8 @@ codec::ErrorCode ProducerIdResponses::edit(const codec::Api& api, const PendingR
   if (!pending.emptied.empty())
     if (const auto error = acknowledge_emptied(response.frame(), pending)) return error;
   if (setup_.collisions == nullptr) return {};
-  if (!pending.deferred.empty()) {
-    const auto appended = retry_deferred(response.frame(), pending, *setup_.collisions);
-    if (!appended) return appended.error();
-    if (*appended > 0) setup_.observer.on_deferred_appended();
-  }
+  if (!pending.deferred.empty())
+    if (const auto error = retry_deferred(response.frame(), pending, *setup_.collisions)) return error;
   if (api.response != &codec::metadata::response) return {};
   return learn_topics(response.frame(), pending, *setup_.collisions);
 }

@@ -34,36 +34,47 @@ codec::ErrorCode walk(Bytes frame, const PendingResponse& pending, See see) {
   return codec::walk_response(frame, *codec::find_api(pending.api_key), pending.version, roles, see_field);
 }
 
+// Calls `see` with each partition of a whole Produce response, and the bytes of its error code.
+template <typename See>
+codec::ErrorCode walk_partitions(Bytes frame, const PendingResponse& pending, See see) {
+  BatchPlace place;
+  return walk(frame, pending, [&](const Walker::Step& step) {
+    if (step.role == Role::topic_name) place.enter_by_name(step.value);
+    if (step.role == Role::topic_id) place.enter_by_id(step.value);
+    if (step.role == Role::partition) place.key.partition = codec::load<boost::endian::big_int32_t>(step.value);
+    if (step.role == Role::error_code) see(place, step.value);
+  });
+}
+
 }  // namespace
 
-codec::Result<std::size_t> retry_deferred(Bytes frame, const PendingResponse& pending, Collisions& collisions) {
-  PartitionKey key;
-  std::size_t appended = 0;
-  const auto error = walk(frame, pending, [&](const Walker::Step& step) {
-    if (step.role == Role::topic_name || step.role == Role::topic_id) key.topic = PartitionKey::hash(step.value);
-    if (step.role == Role::partition) key.partition = codec::load<boost::endian::big_int32_t>(step.value);
-    if (step.role != Role::error_code) return;
+codec::ErrorCode unify_refusals(Bytes frame, const PendingResponse& pending, TrafficObserver& observer) {
+  return walk_partitions(frame, pending, [&](const BatchPlace& place, Bytes error_code) {
+    const bool is_refusable = std::ranges::binary_search(pending.refusable, place.key);
+    const auto code = codec::load_code(error_code);
+    if (code == Code::none && is_refusable) observer.on_refusal_ignored(place);
+    if (code == Code::corrupt_message && (is_refusable || std::ranges::binary_search(pending.emptied, place.key)))
+      codec::store_code(error_code, Code::invalid_record);
+  });
+}
+
+codec::ErrorCode retry_deferred(Bytes frame, const PendingResponse& pending, Collisions& collisions) {
+  return walk_partitions(frame, pending, [&](const BatchPlace& place, Bytes error_code) {
+    const auto key = place.key;
     const auto deferred = std::ranges::lower_bound(pending.deferred, key, {}, &DeferredPartition::key);
     if (deferred == pending.deferred.end() || deferred->key != key) return;
-    const auto code = codec::load_code(step.value);
-    if (code == Code::none) ++appended;
+    const auto code = codec::load_code(error_code);
     if (std::ranges::find(elsewhere, code) != std::end(elsewhere)) collisions.forget_waiting(key);
     if (code != Code::invalid_record) return;
-    codec::store_code(step.value, Code::not_enough_replicas);
+    codec::store_code(error_code, Code::not_enough_replicas);
     if (deferred->work) collisions.request_work(*deferred->work);
   });
-  if (error) return error;
-  return appended;
 }
 
 codec::ErrorCode acknowledge_emptied(Bytes frame, const PendingResponse& pending) {
-  PartitionKey key;
-  return walk(frame, pending, [&](const Walker::Step& step) {
-    if (step.role == Role::topic_name || step.role == Role::topic_id) key.topic = PartitionKey::hash(step.value);
-    if (step.role == Role::partition) key.partition = codec::load<boost::endian::big_int32_t>(step.value);
-    if (step.role == Role::error_code && codec::load_code(step.value) == Code::invalid_record &&
-        std::ranges::binary_search(pending.emptied, key))
-      codec::store_code(step.value, Code::none);
+  return walk_partitions(frame, pending, [&](const BatchPlace& place, Bytes error_code) {
+    if (codec::load_code(error_code) == Code::invalid_record && std::ranges::binary_search(pending.emptied, place.key))
+      codec::store_code(error_code, Code::none);
   });
 }
 

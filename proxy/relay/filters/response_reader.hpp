@@ -10,20 +10,23 @@
 
 namespace proxy {
 
+// In a whole Produce response, before any other edit: CORRUPT_MESSAGE (2) becomes INVALID_RECORD (87) for each
+// partition that the proxy wants refused, so that clients get the same error from any broker. `observer` is told of
+// those that the broker has acknowledged instead. The lists of `pending` must be in order.
+codec::ErrorCode unify_refusals(std::span<std::byte> frame, const PendingResponse& pending, TrafficObserver& observer);
+
 // In a whole Produce response: the error of each deferred partition that the broker has refused (INVALID_RECORD, 87)
 // becomes NOT_ENOUGH_REPLICAS (19), which every client takes for "try again", and the work on its salt begins. Other
-// errors stay; after one that sends the client elsewhere its batches are not waited for here. Returns how many of them
-// were appended all the same, which no broker does.
+// errors stay; after one that sends the client elsewhere its batches are not waited for here.
 // `pending.deferred` must be in order.
-codec::Result<std::size_t> retry_deferred(std::span<std::byte> frame, const PendingResponse& pending,
-                                          Collisions& collisions);
+codec::ErrorCode retry_deferred(std::span<std::byte> frame, const PendingResponse& pending, Collisions& collisions);
 
 // In a whole Produce response: each partition of `pending.emptied`, which must be in order, gets success instead of
 // INVALID_RECORD. It keeps the base offset -1 that brokers send with that error.
 codec::ErrorCode acknowledge_emptied(std::span<std::byte> frame, const PendingResponse& pending);
 
-// In a whole Produce response, before any edit: tells `observer` the broker's errors, except for each INVALID_RECORD
-// that the proxy has provoked in order to replace it. The lists of `pending` must be in order.
+// In a whole Produce response, before it is edited further: tells `observer` the broker's errors, except for each
+// INVALID_RECORD that the proxy has provoked in order to replace it. The lists of `pending` must be in order.
 void report_produce_errors(std::span<std::byte> frame, const PendingResponse& pending, TrafficObserver& observer);
 
 // The one error code of a whole response.

@@ -139,6 +139,7 @@ ResponseStream::Status ResponseStream::read_head(Bytes rest, Sink& out) {
   std::ranges::stable_sort(pending.deferred, {}, &DeferredPartition::key);  // each is looked up
   std::ranges::stable_sort(pending.markers, {}, &MappedMarker::mapped);
   std::ranges::sort(pending.emptied);
+  std::ranges::sort(pending.refusable);
   std::ranges::stable_sort(pending.carried, {}, &CarriedPartition::key);
   frame_size_ = frame_left_ = static_cast<std::uint64_t>(head.size) + codec::frame_prefix_size;
   return route(rest, out);
@@ -201,6 +202,8 @@ ResponseStream::Status ResponseStream::read_whole(Bytes rest, Sink& out) {
 
 ResponseStream::Status ResponseStream::rewrite_whole(Bytes frame, Sink& out, bool is_window) {
   WholeResponse response(frame);
+  if (!pending_->refusable.empty() || !pending_->emptied.empty())
+    if (const auto error = unify_refusals(frame, *pending_, setup_.observer)) return fail(error.message());
   if (is_produce(*pending_)) report_produce_errors(frame, *pending_, setup_.observer);
   if (needs_edits())
     for (auto* rewriter : rewriters_)

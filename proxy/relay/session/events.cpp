@@ -213,10 +213,14 @@ void Session::on_source_transaction(const BatchPlace& place) {
              {"remedy", std::string(declare_transactions)}});
 }
 
-void Session::on_deferred_appended() {
+void Session::on_refusal_ignored(const BatchPlace& place) {
   thread_.broker_faults.write(
-      log::Level::error, "a broker appended a batch that it should have refused: its producer id is not kept apart",
-      {{"source", listener_.source.name}, {"broker", to_string(broker_address_)}});
+      log::Level::error, "a broker appended a batch that it should have refused, although its checksum is wrong",
+      {{"source", listener_.source.name},
+       {"broker", to_string(broker_address_)},
+       {"topic", place.topic()},
+       {"partition", std::to_string(place.key.partition)},
+       {"remedy", "stop the copying tool, and run `mirrorpid check --trial`; consumers may fail at that batch"}});
 }
 
 void Session::on_produce_error(const codec::ProduceError& error) {

@@ -187,7 +187,7 @@ class Session final : private TrafficObserver {
   void on_empty_batch() override { counters_.batches_empty.add(); }
   void on_null_records() override;
   void on_state_topic_protected() override;
-  void on_deferred_appended() override;
+  void on_refusal_ignored(const BatchPlace& place) override;
   void on_produce_error(const codec::ProduceError& error) override;
   void on_response(std::uint64_t exchanged) override;
   void on_rebootstrap_required() override;

@@ -194,8 +194,19 @@ TEST_CASE("of a deferred partition alone INVALID_RECORD becomes NOT_ENOUGH_REPLI
   receive(session, produce_response({{2, invalid_record}, {3, invalid_record}, {4, 0}}),
           produce_response({{2, invalid_record}, {3, not_enough_replicas}, {4, 0}}));
   CHECK(shared.works == std::set{identity(5)});  // the broker knows its client
-  CHECK(session.connection.observer.deferred_appended == 0);
+  CHECK(session.connection.observer.refusals_ignored == 0);
   receive(session, produce_response({{3, not_leader}}), produce_response({{3, not_leader}}));
+}
+
+TEST_CASE("a deferred batch is also retried if the broker refuses its checksum, and another corrupt batch is not") {
+  Shared shared;
+  Session session(shared, other);
+  session.collisions.learn("orders", orders());
+  REQUIRE(is_deferred(session.send(5, by_name).outcome));
+  constexpr std::int16_t corrupt_message = 2;
+  receive(session, produce_response({{2, corrupt_message}, {3, corrupt_message}}),
+          produce_response({{2, corrupt_message}, {3, not_enough_replicas}}));
+  CHECK(shared.works == std::set{identity(5)});
 }
 
 TEST_CASE("a broker that appends a deferred batch all the same is told of") {
@@ -204,7 +215,7 @@ TEST_CASE("a broker that appends a deferred batch all the same is told of") {
   session.collisions.learn("orders", orders());
   session.send(5, by_name);
   session.connection.receive(produce_response({{3, 0}}));
-  CHECK(session.connection.observer.deferred_appended == 1);
+  CHECK(session.connection.observer.refusals_ignored == 1);
 }
 
 TEST_CASE("what waits is forgotten when an answer sends its client to another broker, and at no other error") {

@@ -89,11 +89,19 @@ TEST_CASE("every golden batch leaves as the vectors say in every form of a Produ
   for (const auto& row : support::golden_batches()) {
     const auto frame = support::produce_with_transactional_id(version, row.in);
     auto forwarded = row.out;
-    // The vectors keep a source's base offsets. Another one than that stands for a refusal.
+    // The vectors keep a source's base offsets. Another one than that stands for a refusal, without its wrong checksum.
     std::span rest(forwarded);
-    for (auto one = codec::take_batch(rest); !one.empty(); one = codec::take_batch(rest))
-      if (std::equal(one.begin(), one.begin() + 8, row.in.begin() + (one.data() - forwarded.data())))
+    for (auto one = codec::take_batch(rest); !one.empty(); one = codec::take_batch(rest)) {
+      const auto sent = std::span(row.in).subspan(static_cast<std::size_t>(one.data() - forwarded.data()));
+      if (std::ranges::equal(one.first(8), sent.first(8))) {
         std::ranges::fill(one.first(8), std::byte{0});
+        continue;
+      }
+      auto refused = codec::load<codec::RecordBatchHeader>(sent);
+      codec::make_refusable(refused);
+      codec::rewrite_producer_id(refused, codec::load<codec::RecordBatchHeader>(one).producer_id);
+      codec::overlay<codec::RecordBatchHeader>(one).crc = refused.crc;
+    }
     // They also keep a source's delete horizon, which the proxy clears.
     if (std::string_view(row.name).find("_horizon_") != std::string_view::npos)
       codec::clear_attributes(codec::overlay<codec::RecordBatchHeader>(forwarded),
@@ -248,7 +256,7 @@ TEST_CASE("entries of magic 0 and 1 pass, and batches behind them are mapped") {
   }
 }
 
-TEST_CASE("a batch that must not reach a log is made refusable, with a right checksum") {
+TEST_CASE("a batch that must not reach a log is made refusable, with a wrong checksum") {
   struct Case {
     BatchFields fields;
     mapping::Outcome refusal;
@@ -280,7 +288,7 @@ TEST_CASE("a batch that must not reach a log is made refusable, with a right che
       CHECK(header.base_offset == 1);
       CHECK(header.producer_id == pid_after);
       const auto signed_part = std::span<const std::byte>(records).first(bad.size()).subspan(21);
-      CHECK(header.crc == codec::crc32c(signed_part));
+      CHECK(header.crc != codec::crc32c(signed_part));
       CHECK(std::ranges::equal(signed_part.subspan(30), std::span<const std::byte>(bad).subspan(51)));
       REQUIRE(connection.observer.batches.size() == 2);
       CHECK(connection.observer.batches[0].outcome == refusal);

@@ -6,6 +6,7 @@
 #include "proxy/base/clock.hpp"
 #include "proxy/base/scheduler.hpp"
 #include "proxy/relay/filters/producer_id_rewriters.hpp"
+#include "proxy/relay/filters/refusal.hpp"
 #include "proxy/relay/filters/switch/translators.hpp"
 
 namespace proxy {
@@ -120,7 +121,7 @@ void RequestTranslator::translate_epoch(const codec::Walker::Step& step, const B
 }
 
 bool RequestTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
-  if (is_closed_) codec::make_refusable(batch);
+  if (is_closed_) refuse_batch(batch, place.key, request_->expects_response, setup_.in_flight);
   find_producer({batch.producer_id});
   if (mapping::mark::is_on(producer_.marked_id)) connection_.note_producer(mapping::mark::cleared(producer_.marked_id));
   if (producer_.has_moved && batch.base_sequence >= 0) continue_sequence(batch, place);
@@ -152,7 +153,7 @@ void RequestTranslator::continue_sequence(codec::RecordBatchHeader& batch, const
 }
 
 void RequestTranslator::refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, codec::Code error_code) {
-  codec::make_refusable(batch);
+  refuse_batch(batch, place.key, request_->expects_response, setup_.in_flight);
   carry({.key = place.key, .error_code = error_code});
 }
 

@@ -42,7 +42,7 @@ struct RecordingObserver final : proxy::TrafficObserver {
   bool has_client_left() const override { return is_client_gone; }
   void on_request(std::int16_t) override { ++requests; }
   void on_batch(const proxy::BatchEvent& event) override;
-  void on_deferred_appended() override { ++deferred_appended; }
+  void on_refusal_ignored(const proxy::BatchPlace&) override { ++refusals_ignored; }
   void on_defect(proxy::BatchDefect defect, const proxy::BatchPlace&) override { defects.push_back(defect); }
   void on_produce_error(const codec::ProduceError& error) override {
     errors.emplace_back(error.partition, codec::to_wire(error.code));
@@ -64,7 +64,7 @@ struct RecordingObserver final : proxy::TrafficObserver {
   std::vector<std::pair<proxy::IdEvent, std::int64_t>> ids;
   int requests = 0, null_records = 0, responses = 0, rebootstraps = 0;
   std::vector<proxy::BatchDefect> defects;
-  int deferred_appended = 0, rebuilt = 0, empty = 0;
+  int refusals_ignored = 0, rebuilt = 0, empty = 0;
   bool is_client_gone = false;
   std::uint64_t last_exchange = 0;  // bytes
 };
