@@ -8,6 +8,7 @@
 #include "proxy/base/finally.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/first_contact.hpp"
+#include "proxy/kafka/clusters/listener_probe.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
 #include "proxy/kafka/clusters/wire/api.hpp"
 
@@ -99,7 +100,12 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
         throw Error(Code::wrong_cluster, conflict);
     check(opened);
     if (may_be_listener) {
-      const auto source = co_await (*opened)->ask_listener_source();
+      auto source = co_await (*opened)->ask_listener_source();
+      if (!source && source.error().cause == FailureCause::closed && expectation->target == Target::either) {
+        opened = co_await BrokerConnection::open(address, options);
+        check(opened);
+        source = co_await repeat_listener_query(**opened, address, options);
+      }
       check(source);
       require_target(name, *source, listener_of, expectation->target);
     }
