@@ -36,6 +36,8 @@ REPLICATOR_BUGS = [
     Bug("a hole from an empty response", "proxy/jobs/copy/reading/read.cpp",
         "if (slice.to > slice.from || slice.from >=",
         "if (BUG && is_empty) slice.to = std::max(slice.to, slice.fetched.last_stable_offset); @"),
+    Bug("a cleaned tail from empty responses alone", "proxy/jobs/copy/reading/cleaned_tail.cpp",
+        "if (local_start > from) co_return false;", "@ if (BUG) co_return true;"),
     # Brokers check no sequence in the first batch of a producer id, so this gives each batch another id.
     Bug("no sequence check", "proxy/jobs/mirror/replication/destination_writer.cpp",
         "header.producer_id = id.producer_id();",

@@ -15,6 +15,9 @@ class KafkaLog : public Interface {
   Async<std::int64_t> list_offset(kafka::Leader at, kafka::OffsetSpec spec) override {
     return client_.list_offset(partition_, at, spec);
   }
+  Async<std::int64_t> offset_at(kafka::Leader at, std::int64_t timestamp) override {
+    return client_.offset_at(partition_, at, timestamp);
+  }
   Async<kafka::EpochEnd> epoch_end(kafka::Leader at, std::int32_t epoch) override {
     return client_.epoch_end(partition_, at, epoch);
   }

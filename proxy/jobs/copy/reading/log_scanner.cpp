@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
+#include "proxy/jobs/copy/reading/cleaned_tail.hpp"
+#include "proxy/jobs/copy/reading/kafka_log.hpp"
 #include "proxy/jobs/copy/reading/padding.hpp"
 
 namespace proxy::verification {
@@ -166,12 +168,10 @@ Async<bool> LogScanner::try_fetch(kafka::FetchRequest request, kafka::Freshness 
     co_return !fetched_.records.empty();
   }
   if (!log_.is_compacted || request.mode != kafka::FetchMode::alone) co_return false;
-  // A leader returns a batch to the only partition of a request if its local log has one. So the cleaner has removed
-  // the rest of the log, provided that the same leader confirms that the offset is local.
-  const auto local_start = co_await log_.client.list_offset(log_.partition, leader, kafka::OffsetSpec::local_log_start);
-  if (local_start < 0 || local_start > position_) co_return false;
-  position_ = to_;
-  co_return true;
+  KafkaLog<> log(log_.client, log_.partition);
+  const bool is_cleaned = co_await is_cleaned_tail(log, leader, position_, fetched.last_stable_offset);
+  if (is_cleaned) position_ = to_;
+  co_return is_cleaned;
 }
 
 }  // namespace proxy::verification

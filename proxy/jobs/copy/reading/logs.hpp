@@ -12,6 +12,8 @@ class PartitionLog {
 
   virtual Async<kafka::Leader> leader(kafka::Freshness freshness) = 0;
   virtual Async<std::int64_t> list_offset(kafka::Leader leader, kafka::OffsetSpec spec) = 0;
+  // The first record below the last stable offset that is at least this new. -1: there is none.
+  virtual Async<std::int64_t> offset_at(kafka::Leader leader, std::int64_t timestamp) = 0;
   virtual Async<kafka::EpochEnd> epoch_end(kafka::Leader leader, std::int32_t epoch) = 0;
   virtual Async<kafka::Fetched> fetch(kafka::Leader leader, kafka::FetchRequest request) = 0;
 };

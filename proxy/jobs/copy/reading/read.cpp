@@ -4,6 +4,7 @@
 
 #include "codec/frame.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/reading/cleaned_tail.hpp"
 #include "proxy/jobs/copy/reading/padding.hpp"
 
 namespace proxy {
@@ -56,9 +57,9 @@ Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request) {
       continue;
     }
     if (is_empty && view.is_compacted) {
-      // The local log start only rises within an epoch, so the offset was local during the fetch as well.
-      const auto local_start = co_await view.log.list_offset(view.leader, kafka::OffsetSpec::local_log_start);
-      if (local_start <= slice.from) {
+      const bool is_cleaned =
+          co_await is_cleaned_tail(view.log, view.leader, slice.from, slice.fetched.last_stable_offset);
+      if (is_cleaned) {
         slice.to = slice.fetched.last_stable_offset;
         co_return slice;
       }

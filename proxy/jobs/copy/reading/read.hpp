@@ -47,8 +47,8 @@ struct LogSlice {
 // Fetches until the response accounts for `request.offset` or shows that it is the end of the log.
 //
 // A broker returns no error and no records when a remote read is slow or throttled, when other partitions have filled
-// the response, and for other reasons. So only a later batch proves a hole, except at the end of a compacted log, where
-// the leader must confirm that the offset is in its local log.
+// the response, and for other reasons. So only a later batch proves a hole, except at the end of a compacted log: see
+// is_cleaned_tail().
 Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request);
 
 struct BatchFacts {

@@ -81,6 +81,11 @@ kafka::Fetched serve_fetch(World& world, const Partition& partition, Leader lead
   // A broker returns at least one batch of its local log for the first partition of a request.
   if (request.mode != kafka::FetchMode::alone && world.happens(world.faults.empty_response, "empty response"))
     fetched.records = fetched.records.first(world.random(0, 1) == 0 ? 0 : 40);
+  // Another broker can fail to read a compacted log from object storage, which ListOffsets does not show. Its last
+  // batch is on its disk.
+  if (is_source && world.options.is_compacted && log.batches.back()->to >= log.last_stable() &&
+      request.offset < log.last_stable() - 1 && world.happens(world.faults.slow_remote_read, "hidden remote read"))
+    fetched.records = {};
   if (request.offset < log.local_start && world.happens(world.faults.slow_remote_read, "slow remote read"))
     fetched.records = {};
   return fetched;
@@ -91,6 +96,14 @@ Offset serve_list_offsets(const Log& log, kafka::OffsetSpec spec) {
   if (spec == kafka::OffsetSpec::local_log_start) return log.local_start;
   if (log.high_watermark < log.epochs.rbegin()->second) refuse(offset_not_available);
   return spec == kafka::OffsetSpec::last_stable ? log.last_stable() : log.high_watermark;
+}
+
+Offset serve_offset_by_time(const Log& log, std::int64_t timestamp) {
+  for (const auto& batch : log.batches)
+    for (const auto& record : batch->records)
+      if (record.offset >= log.start && record.offset < log.last_stable() && record.timestamp >= timestamp)
+        return record.offset;
+  return -1;
 }
 
 // Writes carry no leader epoch. A deposed leader cannot replicate them.
@@ -203,6 +216,12 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
   Async<Offset> list_offset(Leader leader, kafka::OffsetSpec spec) override {
     return call<Offset>({"ListOffsets", [=](World&, Partition& partition) {
                            return serve_list_offsets(partition.route(leader, true), spec);
+                         }});
+  }
+
+  Async<Offset> offset_at(Leader leader, std::int64_t timestamp) override {
+    return call<Offset>({"ListOffsets", [=](World&, Partition& partition) {
+                           return serve_offset_by_time(partition.route(leader, true), timestamp);
                          }});
   }
 

@@ -45,6 +45,7 @@ class LightLog final : public proxy::SourceLog, public proxy::DestinationLog {
   Async<Offset> list_offset(Leader, kafka::OffsetSpec spec) override {
     return respond(spec == kafka::OffsetSpec::log_start ? 0 : end_);
   }
+  Async<Offset> offset_at(Leader, std::int64_t) override { throw std::logic_error("unexpected request"); }
   Async<kafka::EpochEnd> epoch_end(Leader, std::int32_t) override { return respond(kafka::EpochEnd{0, end_}); }
   Async<kafka::Fetched> fetch(Leader, kafka::FetchRequest request) override {
     ++clusters_.calls;

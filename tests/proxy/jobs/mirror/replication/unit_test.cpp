@@ -21,6 +21,7 @@ constexpr std::size_t large = 20'000;
 struct FixedLog : proxy::PartitionLog {
   Async<kafka::Leader> leader(kafka::Freshness) override { throw std::logic_error("unexpected request"); }
   Async<Offset> list_offset(kafka::Leader, kafka::OffsetSpec) override { throw std::logic_error("unexpected request"); }
+  Async<Offset> offset_at(kafka::Leader, std::int64_t) override { throw std::logic_error("unexpected request"); }
   Async<kafka::EpochEnd> epoch_end(kafka::Leader, std::int32_t) override {
     throw std::logic_error("unexpected request");
   }
