@@ -54,6 +54,13 @@ class ZooKeeperCluster(kafka.Cluster):
             self._zookeeper.kill()
         super().close()
 
+    def restart_as(self, version, extra):
+        """Restarts the broker with another release and these properties. ZooKeeper stays."""
+        self.stop(1)
+        self.version, self.extra = version, self.extra | extra
+        self._write_properties(1)
+        self.start(1)
+
     def connect(self, node=1, timeout=60.0):
         return _NegotiatingConnection(*self.address(node), timeout=timeout)
 

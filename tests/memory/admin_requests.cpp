@@ -33,9 +33,11 @@ kafka::Metadata Handler::metadata(const std::optional<std::set<std::string>>& to
   // A KRaft cluster names a random broker as its controller.
   response.controller =
       std::next(response.brokers.begin(), cluster_.clock.random() % std::ssize(response.brokers))->first;
+  response.has_epoch_ends = cluster_.policies.has_epoch_ends;
+  const auto& unknown = cluster_.policies.unknown_topics;
   if (!topics) {
     for (const auto& [name, topic] : cluster_.topics)
-      if (may(Permission::describe, Resource::topic, name))
+      if (may(Permission::describe, Resource::topic, name) && !unknown.contains(name))
         response.topics.emplace(name, metadata_of(topic, cluster_.options));
     return response;
   }
@@ -44,7 +46,7 @@ kafka::Metadata Handler::metadata(const std::optional<std::set<std::string>>& to
     auto& described = response.topics[name];
     if (!may(Permission::describe, Resource::topic, name))
       described.error = Code::topic_authorization_failed;
-    else if (found == cluster_.topics.end())
+    else if (found == cluster_.topics.end() || unknown.contains(name))
       described.error = Code::unknown_topic_or_partition;
     else
       described = metadata_of(found->second, cluster_.options);

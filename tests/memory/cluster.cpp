@@ -143,6 +143,10 @@ mapping::TopicId Cluster::topic_id(const std::string& name) const {
   return state_->topic(name).id;
 }
 
+void Cluster::set_topic_id(const std::string& name, mapping::TopicId id) {
+  state_->topic(name).id = id;
+}
+
 std::int32_t Cluster::partitions(const std::string& name) const {
   return static_cast<std::int32_t>(state_->topic(name).partitions.size());
 }

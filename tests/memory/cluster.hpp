@@ -43,6 +43,8 @@ class Cluster : public Policies {
   bool has_topic(const std::string& name) const;
   std::vector<std::string> topics() const;
   mapping::TopicId topic_id(const std::string& name) const;
+  // As an upgrade of the brokers does. Zero takes the id away.
+  void set_topic_id(const std::string& name, mapping::TopicId id);
   std::int32_t partitions(const std::string& name) const;
   void alter_config(const std::string& name, const kafka::ConfigChanges& changes);
   // The controller's overrides, over Options::topic_defaults.

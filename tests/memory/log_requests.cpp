@@ -64,6 +64,8 @@ kafka::Fetched Handler::fetch(const TopicPartition& partition, kafka::Leader lea
   require_topic_id(partition.topic, leader.topic_id);
   require(Permission::read, Resource::topic, partition.topic);
   auto fetched = hosted(partition, Role::replica, leader.epoch).partition->log.fetch(request);
+  if (const auto& withholds = cluster_.policies.withholds_records; withholds && withholds(partition, request.offset))
+    fetched.records = {};
   fetched.is_by_topic_id = leader.topic_id != mapping::TopicId();
   return fetched;
 }

@@ -64,7 +64,7 @@ using LowestVersions = std::map<std::int16_t, std::int16_t>;
 
 enum class OffsetSpec {
   log_start,
-  local_log_start,  // above the log start where older segments are in tiered storage
+  local_log_start,  // above the log start where older segments are in tiered storage, if the broker tells
   high_watermark,
   last_stable,
   log_end,  // of the leader, which its followers may not have reached
@@ -319,6 +319,7 @@ struct Metadata {
   std::map<std::int32_t, config::HostPort> brokers;
   std::int32_t controller = -1;
   std::map<std::string, TopicMetadata> topics;
+  bool has_epoch_ends = true;  // the broker that has responded offers OffsetForLeaderEpoch
 
   const TopicMetadata& topic(const std::string& name) const {
     static const TopicMetadata missing{Code::unknown_topic_or_partition};

@@ -21,8 +21,9 @@ struct TopicFacts {
   mapping::TopicId pair = {};
   // By source partition: the high watermark, and the merge's position.
   std::vector<std::int64_t> ends = {}, positions = {};
-  std::vector<PartitionFacts> partitions = {};  // only if a group reads the topic
-  std::string error = {};                       // why no group can follow the topic in this round
+  std::vector<PartitionFacts> partitions = {};       // only if a group reads the topic
+  std::string error = {};                            // why no group can follow the topic in this round
+  std::optional<mapping::TopicId> former_pair = {};  // see CommitDetails
 };
 
 struct GroupFacts {

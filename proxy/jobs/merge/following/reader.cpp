@@ -171,6 +171,7 @@ class Round {
           commit->details->marks.empty() || index >= facts.partitions.size())
         continue;
       has_begun = true;
+      if (commit->details->former_pair) facts.former_pair = commit->details->former_pair;
       auto& own = facts.partitions[index];
       own.marks = std::move(commit->details->marks);
       // Later, a commit before that mark is an operator's, who wants the group to read those records again.

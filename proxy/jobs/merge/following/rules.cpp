@@ -71,7 +71,9 @@ std::vector<GroupPartition> group_partitions(const GroupFacts& group, const std:
     auto& one = partitions[static_cast<std::size_t>(at->first.partition)];
     one.commit = commit.offset;
     one.has_leader_epoch = commit.leader_epoch >= 0;
-    if (const auto stamp = parse_stamp(commit); stamp && stamp->pair == topic.pair) one.followed = stamp->followed;
+    if (const auto stamp = parse_stamp(commit);
+        stamp && (stamp->pair == topic.pair || stamp->pair == topic.former_pair))
+      one.followed = stamp->followed;
   }
   return partitions;
 }

@@ -63,6 +63,8 @@ class HubStamps {
       const auto& target = input.partition.to;
       const auto pair = topic_pair_id(*input.partition.settings);
       pairs_[target.topic].insert(pair);
+      if (const auto* details = input.partition.details(); details != nullptr && details->former_pair)
+        pairs_[target.topic].insert(*details->former_pair);
       if (writers.at(target.topic) != 1 || !matches(input.source.clusters->config.groups, group.plan.group)) continue;
       followed_topics_[target.topic] = pair;
       followed_[target] = input.committed.value_or(0);

@@ -94,6 +94,7 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   details.imported_at = std::max<std::int64_t>(number("imported_at"), 0);
   details.is_stalled = number("stalled") == 1;
   details.is_slow = number("slow") == 1;
+  details.former_pair = mapping::TopicId::parse(value_of(text, "former_pair"));
   return details;
 }
 
@@ -149,6 +150,7 @@ std::string text_of(const CommitDetails& details) {
   if (details.imported_at > 0) fmt::format_to(out, " imported_at={}", details.imported_at);
   if (details.marks.alone() > 0) fmt::format_to(out, " alone={}", details.marks.alone());
   if (details.is_slow) text += " slow=1";
+  if (details.former_pair) fmt::format_to(out, " former_pair={}", details.former_pair->text());
   return text;
 }
 

@@ -62,6 +62,8 @@ struct CommitDetails {
   std::int64_t imported = 0;                                          // the position that `import offsets` has set last
   std::int64_t imported_at = 0;  // when the partition began there, in milliseconds since 1970; 0: unknown
   bool is_slow = false;          // the batches from the position on may arrive with long pauses, as under a quota
+  // The pair before the source's topic got or lost its ID, which the groups' stamps may still have.
+  std::optional<mapping::TopicId> former_pair = {};
 
   bool operator==(const CommitDetails&) const = default;
 };

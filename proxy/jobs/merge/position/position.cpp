@@ -4,6 +4,7 @@
 
 #include "proxy/jobs/merge/model/groups.hpp"
 #include "proxy/jobs/merge/position/confirmation.hpp"
+#include "proxy/jobs/merge/position/source_upgrade.hpp"
 
 namespace proxy {
 namespace {
@@ -109,7 +110,7 @@ Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionS
   if (const auto stored = route.clusters.positions.find(route.key())) copies.emplace(route.key(), *stored);
   std::optional<std::int64_t> contradicted;
   for (const auto& entry : copies) {
-    const auto copy = parse_commit(entry.second.commit);
+    const auto copy = co_await adopt_topic_id(route, parse_commit(entry.second.commit), Position::Place::destination);
     const bool is_own = entry.first == route.key();
     const auto serial = Position{copy}.serial();
     bool is_left_out = !is_own && !copy.is_for(route.settings);
@@ -179,6 +180,10 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   co_await reading;
   co_await source;
   co_await destination;
+  if (facts.own) {
+    auto own = co_await adopt_topic_id(route, *facts.own, Position::Place::group);
+    facts.own = std::move(own);
+  }
   facts.former_source = former_source_of(route);
   facts.former_destination =
       former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);

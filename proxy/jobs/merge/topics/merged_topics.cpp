@@ -6,6 +6,7 @@
 #include "proxy/jobs/merge/model/groups.hpp"
 #include "proxy/jobs/merge/model/verdict.hpp"
 #include "proxy/jobs/merge/schemas/translator.hpp"
+#include "proxy/jobs/merge/topics/destination_apis.hpp"
 #include "proxy/jobs/merge/topics/destination_topic.hpp"
 #include "proxy/jobs/merge/topics/mirror_copies.hpp"
 #include "proxy/jobs/merge/topics/source_claim.hpp"
@@ -150,6 +151,8 @@ Async<> MergedTopics::judge_merge(const Selection& selection) {
   auto group = co_await judge_group(clusters_);
   if (group) found.push_back(std::move(*group));
   for (auto& reading : readings) co_await reading;
+  auto lacking = co_await judge_destination_apis(clusters_);
+  if (lacking) found.push_back(std::move(*lacking));
   if (!claim_findings_ && !selection.topics.empty()) {
     const auto claim = co_await claim_source_id(clusters_, selection, mode_);
     if (claim && claim->severity == Severity::problem)

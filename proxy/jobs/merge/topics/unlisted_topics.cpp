@@ -123,8 +123,9 @@ Async<bool> UnlistedTopics::judge(std::string topic, std::vector<Finding>& found
     const bool is_named = clusters_.names_literally(topic);
     if (is_named || std::ranges::any_of(positions, is_undated)) {
       auto presence = co_await presence_of(clusters_.source, topic);
-      // The partitions' owners may have caught up since their last checkpoint.
-      if (presence == Presence::deleted && !names_.contains(topic) && lost_offsets(clusters_, positions) > 0) {
+      // A ZooKeeper broker that has just started knows no topics yet, and the partitions' owners may have caught up
+      // since their last checkpoint.
+      if (presence == Presence::deleted && !names_.contains(topic) && std::ranges::any_of(positions, is_undated)) {
         co_await clusters_.scheduler.sleep_until(clusters_.scheduler.next_tick(checkpoint_interval) +
                                                  checkpoint_interval / 2);
         co_await clusters_.positions.refresh();

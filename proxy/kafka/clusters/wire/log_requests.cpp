@@ -27,7 +27,7 @@ struct ListOffsets : Api<Lane::offsets, TopicPartition, OffsetQuery, std::int64_
     constexpr std::int64_t latest = -1, earliest = -2, earliest_local = -4;
     const auto spec = items.begin()->second.spec;
     auto timestamp = spec == OffsetSpec::log_start || spec == OffsetSpec::local_log_start ? earliest : latest;
-    // Brokers without version 8 have no tiered storage, so their whole log is local.
+    // A broker without version 8 cannot tell which part of its log is local.
     if (spec == OffsetSpec::local_log_start && version >= 8) timestamp = earliest_local;
     body.integer(spec == OffsetSpec::log_end ? debugging_replica_id : consumer_replica_id);
     body.integer(static_cast<std::int8_t>(spec == OffsetSpec::last_stable));
@@ -140,6 +140,10 @@ void WireBroker::add_log_apis(std::vector<const Call*>& apis, Use use) {
   if (use != Use::write) return;
   apis.push_back(&DescribeProducers::call);
   add_write_apis(apis);
+}
+
+bool WireBroker::offers_epoch_ends(const Channel& connection) {
+  return connection.offers(OffsetForLeaderEpoch::call);
 }
 
 Async<std::int64_t> WireBroker::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {

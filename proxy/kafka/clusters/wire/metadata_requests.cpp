@@ -58,8 +58,11 @@ Async<Metadata> WireBroker::metadata(std::optional<std::set<std::string>> topics
   auto& connection = channel(Lane::metadata);
   const BrokerConnection::WriteBody write = std::bind_front(write_metadata, std::move(topics));
   co_await connection.ready(metadata_call);
+  const bool has_epoch_ends = offers_epoch_ends(connection);
   const auto response = co_await connection.send(metadata_call, write);
-  co_return read_metadata(response->fields);
+  auto metadata = read_metadata(response->fields);
+  metadata.has_epoch_ends = has_epoch_ends;
+  co_return metadata;
 }
 
 // Each of these API versions came with the same release as the feature.

@@ -85,6 +85,7 @@ class WireBroker final : public Broker {
   static constexpr std::chrono::seconds read_timeout{10};
 
   static void add_log_apis(std::vector<const Call*>& apis, Use use);
+  static bool offers_epoch_ends(const Channel& connection);
   static void add_write_apis(std::vector<const Call*>& apis);
   static void note_write_features(const Channel& connection, Features& features);
   static void add_admin_apis(std::vector<const Call*>& apis, Use use);
