@@ -48,11 +48,6 @@ std::optional<Failure> refusal_of(StateOperation operation, rd_kafka_resp_err_t 
           "the destination does not take '{}' for a topic of ours ({}): the name is a broker's own or not a valid "
           "one; choose another with `state.topic`",
           topic, words);
-    case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:
-      return failure(
-          "the destination's rules for new topics do not allow the state topic '{}' ({}): create it yourself, with "
-          "cleanup.policy=compact and the numbers of `state.partitions` and `state.replication_factor`",
-          topic, words);
     default: return {};
   }
 }

@@ -10,6 +10,7 @@
 #include "proxy/kafka/clusters/wire/transport.hpp"
 #include "proxy/state/configs.hpp"
 #include "proxy/state/refusal.hpp"
+#include "proxy/state/topic/creation.hpp"
 #include "proxy/state/topic/settings.hpp"
 #include "proxy/state/topic/survey.hpp"
 
@@ -154,14 +155,25 @@ void StateTopicSetup::warn_of_few_copies(int brokers) const {
 
 Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stopping) {
   if (brokers == 0) return not_yet("no broker is up yet");
-  const int copies =
-      config_.replication_factor ? *config_.replication_factor : std::min(brokers, state_topic::replicas_wanted);
+  const int copies = state_topic::replicas_for(config_, static_cast<std::size_t>(brokers));
+  const auto choices = state_topic::setting_choices(expiration_, copies);
+  for (std::size_t index = 0;; ++index) {
+    auto [attempt, may_concern_settings] = create_with(choices[index], copies, brokers, is_stopping);
+    if (made_ && index > 0)
+      log::warn(
+          "the destination refuses some settings of the state topic, which has the brokers' defaults instead",
+          {{"topic", location_.name}, {"configs", state_topic::dropped_settings(choices.front(), choices[index])}});
+    if (!may_concern_settings || index + 1 == choices.size()) return attempt;
+  }
+}
+
+StateTopicSetup::Creation StateTopicSetup::create_with(const kafka::Configs& settings, int copies, int brokers,
+                                                       const std::atomic<bool>& is_stopping) {
   char why[256] = "";
   const KafkaOwned<rd_kafka_NewTopic_t, rd_kafka_NewTopic_destroy> topic(
       rd_kafka_NewTopic_new(location_.name.c_str(), config_.partitions, copies, why, sizeof why));
-  if (!topic) return {Attempt::Kind::refused, why};
-  for (const auto& [name, value] : state_topic::settings(expiration_, copies))
-    rd_kafka_NewTopic_set_config(topic.get(), name.c_str(), value.c_str());
+  if (!topic) return {{Attempt::Kind::refused, why}};
+  for (const auto& [name, value] : settings) rd_kafka_NewTopic_set_config(topic.get(), name.c_str(), value.c_str());
 
   const KafkaOwned<rd_kafka_AdminOptions_t, rd_kafka_AdminOptions_destroy> options(
       rd_kafka_AdminOptions_new(client_.get(), RD_KAFKA_ADMIN_OP_CREATETOPICS));
@@ -171,15 +183,20 @@ Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stoppin
   auto* topics = topic.get();
   rd_kafka_CreateTopics(client_.get(), &topics, 1, options.get(), queue.get());
   const auto event = wait_for(queue.get(), is_stopping);
-  if (!event) return {Attempt::Kind::again, "stopped"};
+  if (!event) return {{Attempt::Kind::again, "stopped"}};
   if (const auto error = rd_kafka_event_error(event.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR) {
     const auto outcome = judge(StateOperation::create, error, location_.name, rd_kafka_event_error_string(event.get()));
-    return outcome.kind == Attempt::Kind::again ? not_yet(outcome.reason) : outcome;
+    return {outcome.kind == Attempt::Kind::again ? not_yet(outcome.reason) : outcome};
   }
   std::size_t count = 0;
   const auto* result = rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(event.get()), &count);
   const auto error = count == 1 ? rd_kafka_topic_result_error(result[0]) : RD_KAFKA_RESP_ERR__BAD_MSG;
   const auto* text = count == 1 ? rd_kafka_topic_result_error_string(result[0]) : nullptr;
+  return {judge_creation(error, text, copies, brokers),
+          state_topic::may_refuse_settings(static_cast<kafka::Code>(error))};
+}
+
+Attempt StateTopicSetup::judge_creation(rd_kafka_resp_err_t error, const char* text, int copies, int brokers) {
   switch (error) {
     case RD_KAFKA_RESP_ERR_NO_ERROR:
       made_ = std::chrono::steady_clock::now();
@@ -197,10 +214,11 @@ Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stoppin
                       location_.name, copies, brokers, brokers == 1 ? "" : "s", text ? text : rd_kafka_err2str(error))};
     case RD_KAFKA_RESP_ERR_INVALID_CONFIG:
     case RD_KAFKA_RESP_ERR_INVALID_PARTITIONS:
+    case RD_KAFKA_RESP_ERR_INVALID_REQUEST:
+    case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:
       return {Attempt::Kind::refused,
-              fmt::format("cannot create the state topic '{}' ({}): create it yourself, with "
-                          "cleanup.policy=compact and {} partitions, or lower `state.partitions`",
-                          location_.name, text ? text : rd_kafka_err2str(error), config_.partitions)};
+              fmt::format("cannot create the state topic '{}' ({}). {}", location_.name,
+                          text ? text : rd_kafka_err2str(error), advice_.creation(location_.name, copies))};
     default: return judge(StateOperation::create, error, location_.name, text);
   }
 }

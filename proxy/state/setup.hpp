@@ -7,6 +7,7 @@
 
 #include "config/types/cluster.hpp"
 #include "config/types/state_topic.hpp"
+#include "proxy/kafka/client/types.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
 #include "proxy/state/topic/advice.hpp"
 
@@ -51,11 +52,17 @@ class StateTopicSetup {
 
  private:
   using Metadata = KafkaOwned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy>;
+  struct Creation {
+    Attempt attempt;
+    bool may_concern_settings = false;  // the destination has refused the topic, and may take it with fewer settings
+  };
 
   Attempt fetch_metadata(Metadata& metadata, const std::atomic<bool>& is_stopping);
   Attempt locate(const std::atomic<bool>& is_stopping);
   Attempt look(Use use, const std::atomic<bool>& is_stopping);
   Attempt create(int brokers, const std::atomic<bool>& is_stopping);
+  Creation create_with(const kafka::Configs& settings, int copies, int brokers, const std::atomic<bool>& is_stopping);
+  Attempt judge_creation(rd_kafka_resp_err_t error, const char* text, int copies, int brokers);
   void warn_of_few_copies(int brokers) const;
   Attempt check_configs(const std::atomic<bool>& is_stopping);
   Attempt not_yet(std::string reason);

@@ -73,7 +73,7 @@ preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::N
     EventLoop loop;
     kafka::WireClient destination(loop, config.destination, "destination");
     loop.run(destination.refresh_metadata());
-    report = loop.run(preflight::check_proxy(config, destination));
+    report = loop.run(preflight::check_proxy(config, destination, preflight::StateCreation::checked));
     LoginTests tests(loop);
     loop.run(check_logins(tests, config, destination.metadata(), report));
   } catch (const kafka::Error& error) {

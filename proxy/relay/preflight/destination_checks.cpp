@@ -1,14 +1,34 @@
 #include "proxy/relay/preflight/destination_checks.hpp"
 
+#include <fmt/format.h>
+
 #include "proxy/checks/permissions.hpp"
 #include "proxy/state/topic/advice.hpp"
+#include "proxy/state/topic/creation.hpp"
 #include "proxy/state/topic/survey.hpp"
 
 namespace proxy::preflight {
 namespace {
 
+// Errors that are no refusal of this topic belong to other checks, or to brokers that only librdkafka supports.
+Async<> check_creation(kafka::Client& destination, const std::string& topic, const config::StateTopic& state,
+                       const state_topic::Advice& advice, Report& report) {
+  using kafka::Code;
+  try {
+    co_await state_topic::create(destination, topic, state, kafka::AdminMode::validate_only);
+  } catch (const kafka::Error& error) {
+    const auto code = error.code();
+    if (code == Code::no_response) throw;
+    if (state_topic::may_refuse_settings(code) || code == Code::invalid_partitions ||
+        code == Code::invalid_replication_factor)
+      report.add(found::own_topic_refused, Severity::problem, {},
+                 fmt::format("the destination refuses the state topic {}: {}", topic, error.what()),
+                 advice.creation(topic, state_topic::replicas_for(state, destination.metadata().brokers.size())));
+  }
+}
+
 Async<> check_state_topic(kafka::Client& destination, const config::StateTopic& state,
-                          const state_topic::Advice& advice, Report& report) {
+                          const state_topic::Advice& advice, StateCreation creation, Report& report) {
   using kafka::Permission;
   using state_topic::Obstacle;
   const auto location = co_await state_topic::locate(destination, state.topic);
@@ -24,11 +44,13 @@ Async<> check_state_topic(kafka::Client& destination, const config::StateTopic& 
                 {Permission::create, Permission::read, Permission::write, Permission::describe_configs}},
                topic_resource(topic), permissions);
   acls.report(destination, report);
+  if (creation == StateCreation::checked && location.obstacle == Obstacle::none && !permissions.exists)
+    co_await check_creation(destination, topic, state, advice, report);
 }
 
 }  // namespace
 
-Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& destination) {
+Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& destination, StateCreation creation) {
   ProxyReport report;
   report.names_admin_file = destination.cluster().advises_admin_file();
   auto brokers = destination.metadata().brokers;
@@ -37,7 +59,7 @@ Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& dest
   report.unusable_brokers = co_await check_brokers(destination, brokers, report);
   if (report.unusable_brokers.size() < brokers.size() && config.state) {
     const state_topic::Advice advice(config.destination, *config.state);
-    co_await report_failure(check_state_topic(destination, *config.state, advice, report), report);
+    co_await report_failure(check_state_topic(destination, *config.state, advice, creation, report), report);
   }
   co_return report;
 }

@@ -73,7 +73,7 @@ class ProxyStartCheck {
   }
 
   Async<> check_listeners(preflight::ProxyReport& report) {
-    report = co_await preflight::check_proxy(config_, destination_);
+    report = co_await preflight::check_proxy(config_, destination_, preflight::StateCreation::left_to_start);
     co_await check_forwarding(loop_, config_, destination_.metadata().brokers, report);
     if (leaves_a_topic()) co_await check_logins(login_tests_, config_, destination_.metadata(), report);
   }

@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include "proxy/base/shell.hpp"
+#include "proxy/state/topic/creation.hpp"
 #include "proxy/state/topic/settings.hpp"
 
 namespace proxy::state_topic {
 
-Advice::Advice(const config::Cluster& destination, const config::StateTopic& config) {
+Advice::Advice(const config::Cluster& destination, const config::StateTopic& config) : config_(config) {
   std::string servers;
   for (const auto& server : destination.bootstrap_servers) servers += (servers.empty() ? "" : ",") + to_string(server);
   options_ = config.is_assumed ? "--to " + shell_word(servers) : "--config " + shell_word(config.file);
@@ -19,6 +20,16 @@ Advice::Advice(const config::Cluster& destination, const config::StateTopic& con
 
 std::string Advice::restore_command() const {
   return fmt::format("`mirrorpid state restore FILE {}`", options_);
+}
+
+std::string Advice::creation(const std::string& topic, int replicas) const {
+  const auto choices = setting_choices(config_.producer_id_expiration, replicas);
+  std::string needed;
+  for (const auto& [key, value] : choices.back()) needed += fmt::format(" --config {}={}", key, value);
+  return fmt::format(
+      "Create it yourself, with `kafka-topics.sh {} --create --topic {} --partitions {} --replication-factor {}{}`. "
+      "If the destination does not allow these numbers, choose others with the keys of `state` in a file",
+      tool_options_, topic, config_.partitions, replicas, needed);
 }
 
 std::string Advice::delete_command(const std::string& topic) const {

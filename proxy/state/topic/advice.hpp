@@ -13,6 +13,8 @@ class Advice {
   Advice(const config::Cluster& destination, const config::StateTopic& config);
 
   std::string restore_command() const;
+  // For a state topic that the destination does not let a start create. It names the settings that the topic needs.
+  std::string creation(const std::string& topic, int replicas) const;
   std::string delete_command(const std::string& topic) const;
   // For a state whose name the brokers reserve.
   std::string move() const;
@@ -20,6 +22,7 @@ class Advice {
   std::string about(const Location& location) const;
 
  private:
+  config::StateTopic config_;
   std::string options_;       // of the `state` commands
   std::string tool_options_;  // of Kafka's tools
 };

@@ -1,6 +1,7 @@
 #include "proxy/state/topic/restore.hpp"
 
 #include "codec/records.hpp"
+#include "proxy/state/topic/creation.hpp"
 #include "proxy/state/topic/restore_rules.hpp"
 #include "proxy/state/topic/settings.hpp"
 #include "proxy/state/topic/survey.hpp"
@@ -38,10 +39,10 @@ Async<> create_locked(kafka::Client& client, const std::string& name, const Snap
   kafka::TopicShape shape{static_cast<std::int32_t>(backup.partitions.size()),
                           config.replication_factor.value_or(replicas_wanted)};
   for (;; --shape.replication_factor) {
-    auto configs = lock_settings(restoring_retention);
-    configs.merge(settings(backup.expiration, shape.replication_factor));
+    const auto choices =
+        setting_choices(backup.expiration, shape.replication_factor, lock_settings(restoring_retention));
     try {
-      co_await client.create_topic(name, shape, configs, kafka::AdminMode::apply);
+      co_await create(client, name, shape, choices, kafka::AdminMode::apply);
       co_return;
     } catch (const kafka::Error& error) {
       if (error.code() != kafka::Code::invalid_replication_factor || config.replication_factor ||
@@ -159,6 +160,11 @@ Async<std::string> restore(kafka::Client& client, const Snapshot& backup, const 
   try {
     co_await complete(client, target, backup, present, is_move);
   } catch (const std::runtime_error& error) {
+    const auto* refusal = dynamic_cast<const kafka::Error*>(&error);
+    if (refusal != nullptr && may_refuse_settings(refusal->code()))
+      throw std::runtime_error(
+          fmt::format("the restore of '{}' cannot finish: {}. Allow that and repeat the restore, or give it up with {}",
+                      target.name, error.what(), advice.delete_command(target.name)));
     throw std::runtime_error(
         fmt::format("the restore of '{}' has not finished, so repeat it: {}", target.name, error.what()));
   }

@@ -10,6 +10,7 @@
 #include "proxy/jobs/copy/model/selection.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/positions_topic.hpp"
 
 namespace proxy {
 namespace {
@@ -137,9 +138,7 @@ StoredPosition parse_position(const std::string& key, const std::string& text) {
 
 PositionStore::PositionStore(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table)
     : scheduler_(client.scheduler()),
-      topic_(client, std::move(merge), positions_topic_name,
-             {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
-             "the merge's positions are only in its group at the source"),
+      topic_(positions_topic(client, std::move(merge))),
       table_(scheduler_, topic_, std::move(table), TableView::IfRefused::becomes_empty) {}
 
 std::optional<StoredPosition> PositionStore::find(const PositionKey& key) const {

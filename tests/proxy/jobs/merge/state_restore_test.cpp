@@ -47,6 +47,26 @@ TEST_CASE("an interrupted restore keeps instances off a topic that was created f
   CHECK(hub.contents().snapshot.partitions == hub.backup.partitions);
 }
 
+TEST_CASE("a restore creates the topic without a setting that the destination refuses") {
+  UnusedStateTopic hub;
+  hub.b.delete_topic(hub.settings.topic);
+  hub.b.topic_policy = [](const std::string&, const kafka::Configs& configs) -> std::optional<std::string> {
+    if (configs.contains("unclean.leader.election.enable")) return "read-only";
+    return std::nullopt;
+  };
+  hub.restore();
+  CHECK(hub.contents().snapshot.partitions == hub.backup.partitions);
+  CHECK(hub.b.topic_config(hub.settings.topic).overrides ==
+        std::set<std::string>{"cleanup.policy", "delete.retention.ms", "min.insync.replicas"});
+}
+
+TEST_CASE("a restore says how to give up if the destination refuses to unlock the topic") {
+  UnusedStateTopic hub;
+  hub.b.delete_topic(hub.settings.topic);
+  hub.b.refuses_change = [](const kafka::Configs&, const kafka::Configs&) { return true; };
+  CHECK_THROWS_WITH(hub.restore(), mentions("cannot finish") && mentions("--delete --topic __mirror_state"));
+}
+
 TEST_CASE("a restore writes nothing if an instance registers just before the topic is locked") {
   UnusedStateTopic hub;
   const auto rival = registration_of("us");

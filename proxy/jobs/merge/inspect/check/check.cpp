@@ -9,6 +9,7 @@
 #include "proxy/jobs/merge/inspect/earlier_copies/obstacles.hpp"
 #include "proxy/jobs/merge/inspect/earlier_copies/start_rules.hpp"
 #include "proxy/jobs/merge/model/partition_findings.hpp"
+#include "proxy/jobs/merge/model/positions_topic.hpp"
 #include "proxy/jobs/merge/topics/merged_topics.hpp"
 
 namespace proxy::preflight {
@@ -58,6 +59,26 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
                   group_resource(clusters.group));
   at_source.report(clusters.source, report);
   at_destination.report(clusters.destination, report);
+}
+
+// Only a merge with schema registries cannot do without the topic. Other checks report a missing ACL or API.
+Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
+  auto& destination = clusters.destination;
+  const auto permissions = co_await destination.topic_permissions(positions_topic_name);
+  if (permissions.exists) co_return;
+  auto topic = positions_topic(destination, clusters.config.name);
+  try {
+    co_await topic.create(kafka::AdminMode::validate_only);
+  } catch (const kafka::Error& error) {
+    if (error.code() == kafka::Code::no_response) throw;
+    if (error.is_authorization_failure() || error.code() == kafka::Code::unsupported_api) co_return;
+    report.add(found::own_topic_refused, clusters.translator ? Severity::problem : Severity::warning, {},
+               fmt::format("the destination refuses the topic {}, which keeps a copy of the merge's positions: {}",
+                           topic.name(), error.what()),
+               fmt::format("Create it yourself, with `{} --create --topic {} --partitions 1 --config "
+                           "cleanup.policy=compact`",
+                           destination.cluster().tool_command("kafka-topics.sh"), topic.name()));
+  }
 }
 
 // The topics that no problem so far keeps from being merged.
@@ -159,6 +180,7 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     note_source(*clusters, report.selection, report.reach);
     co_await check_merge_acls(*clusters, report);
     if (positions == Positions::left_to_merge) co_return report;
+    co_await check_positions_topic(*clusters, report);
     const auto partitions = co_await check_positions(*clusters, report);
     co_await check_registries(*clusters, report);
     if (!report.has(Severity::failure)) co_await rehearse(*clusters, partitions, report);
