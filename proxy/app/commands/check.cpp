@@ -171,14 +171,23 @@ void connect_switch(const config::Config& config, Connected& connected) {
       mirror);
 }
 
+// Tries what the file's mirrors need, and then what its listeners and merges need.
+trial::Verdict try_cluster(const config::Config& config, const config::Cluster& cluster, preflight::Report& report) {
+  trial::Verdict verdict;
+  if (config.switching || !config.mirrors.empty()) {
+    verdict = try_destination(config.switching ? config.switching->mirror : config.mirrors.front(), cluster, report);
+    if (verdict.results.empty() || verdict.is_interrupted) return verdict;
+  }
+  const auto needs = merge_trial::needs_of(config);
+  if (!needs.has_listeners && needs.merges.empty()) return verdict;
+  return combine(std::move(verdict), try_destination(needs, cluster, report));
+}
+
 // A switch can go either way, so both of its clusters are tried.
 void try_destinations(const config::Config& config, Format format, Connected& connected) {
-  const auto mirror = config.switching         ? config.switching->mirror
-                      : config.mirrors.empty() ? config::Mirror()
-                                               : config.mirrors.front();
   const auto try_one = [&](const config::Cluster& cluster, const char* context) {
     preflight::Report report;
-    auto verdict = try_destination(mirror, cluster, report);
+    auto verdict = try_cluster(config, cluster, report);
     if (format == Format::text) print_verdict(verdict, cluster);
     connected.add(report, context);
     return verdict;
@@ -186,6 +195,12 @@ void try_destinations(const config::Config& config, Format format, Connected& co
   connected.trial = try_one(config.destination, "");
   if (config.switching && config.switching->peer && !is_interrupted())
     connected.peer_trial = try_one(*config.switching->peer, "switch.peer: ");
+  for (const auto& merge : config.merges) {
+    if (&readable_destination_of(config, merge) == &config.destination) continue;
+    preflight::CopyReport report;
+    merge_trial::report_untried(report);
+    connected.add_copy(report, merge);
+  }
 }
 
 void identify_destinations(const config::Config& config, Format format, Connected& connected) {
@@ -322,7 +337,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
       all["warnings"] = connected.warnings;
       all["rehearsals"] = connected.rehearsals;
     }
-    if (depth == CheckDepth::trial) all["trial"] = verdict_json(connected.trial);
+    if (depth == CheckDepth::trial) all["trial"] = verdict_json(with_mirror_steps(connected.trial));
     if (!connected.peer_trial.results.empty()) all["peer_trial"] = verdict_json(connected.peer_trial);
     print(json::serialize(all));
   } else if (findings.empty() && connected.problems.empty()) {

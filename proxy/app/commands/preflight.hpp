@@ -5,7 +5,7 @@
 #include "proxy/jobs/mirror/preflight/preflight.hpp"
 #include "proxy/kafka/net/event_loop.hpp"
 
-// What `check --connect` and `mirror --dry-run` share.
+// What `check --connect` shares with `--dry-run` of `mirror` and `merge`.
 namespace proxy {
 
 // Runs the mirror's or merge's checks, and also connects through librdkafka, as its consumer group does.

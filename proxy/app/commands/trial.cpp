@@ -10,13 +10,15 @@
 #include "proxy/base/finally.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/mirror/trial/trial.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
 
 namespace proxy {
 
-trial::Verdict try_destination(const config::Mirror& mirror, const config::Cluster& destination,
-                               preflight::Report& report) {
+namespace {
+
+using RunTrial = std::function<Async<trial::Verdict>(kafka::Client&)>;
+
+trial::Verdict run_at(const config::Cluster& destination, const RunTrial& run, preflight::Report& report) {
   trial::Verdict verdict;
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));  // Ctrl-C also ends the reader of a pipe
   catch_signals();
@@ -25,7 +27,7 @@ trial::Verdict try_destination(const config::Mirror& mirror, const config::Clust
     EventLoop loop;
     kafka::WireClient client(loop, destination, "destination");
     report.names_admin_file = report.names_admin_file || client.cluster().advises_admin_file();
-    verdict = loop.run(trial::run_trial(mirror, client, is_interrupted));
+    verdict = loop.run(run(client));
     report_failures(verdict, report);
   } catch (const trial::MissingPermissions& error) {
     report.add(preflight::found::missing_acl, Severity::problem, {},
@@ -40,17 +42,32 @@ trial::Verdict try_destination(const config::Mirror& mirror, const config::Clust
   return verdict;
 }
 
+}  // namespace
+
+trial::Verdict try_destination(const config::Mirror& mirror, const config::Cluster& destination,
+                               preflight::Report& report) {
+  return run_at(
+      destination, [&](kafka::Client& client) { return trial::run_trial(mirror, client, is_interrupted); }, report);
+}
+
+trial::Verdict try_destination(const merge_trial::Needs& needs, const config::Cluster& destination,
+                               preflight::Report& report) {
+  return run_at(
+      destination, [&](kafka::Client& client) { return merge_trial::run_trial(needs, client, is_interrupted); },
+      report);
+}
+
 void print_verdict(const trial::Verdict& verdict, const config::Cluster& destination) {
   if (verdict.results.empty()) return;
   auto text = fmt::format("trial at {}:\n", log::printable(to_string(destination.bootstrap_servers.front())));
   for (const auto& result : verdict.results) {
-    const auto& info = info_of(result.step);
-    const auto lead = fmt::format("  {:<11} {:<8} ", info.name, name_of(result.outcome));
+    const auto& step = result.step;
+    const auto lead = fmt::format("  {:<11} {:<8} ", step.name, name_of(result.outcome));
     const std::string indent(lead.size() + 2, ' ');
-    text += wrap_text(lead, info.tries);
+    text += wrap_text(lead, step.tries);
     if (!result.detail.empty()) text += wrap_text(indent, result.detail);
     if (result.outcome == trial::Outcome::fails)
-      text += wrap_text(indent, fmt::format("Rules out {}.", info.rules_out));
+      text += wrap_text(indent, fmt::format("Rules out {}.", step.rules_out));
   }
   print(text);
 }
@@ -58,11 +75,11 @@ void print_verdict(const trial::Verdict& verdict, const config::Cluster& destina
 boost::json::array verdict_json(const trial::Verdict& verdict) {
   boost::json::array rows;
   for (const auto& result : verdict.results) {
-    const auto& info = info_of(result.step);
-    rows.push_back({{"step", info.name},
+    const auto& step = result.step;
+    rows.push_back({{"step", step.name},
                     {"result", name_of(result.outcome)},
                     {"detail", log::printable(result.detail)},
-                    {"rules_out", result.outcome == trial::Outcome::fails ? info.rules_out : ""}});
+                    {"rules_out", result.outcome == trial::Outcome::fails ? step.rules_out : ""}});
   }
   return rows;
 }

@@ -42,6 +42,8 @@ struct CopyCommand {
   config::Cluster destination;
   std::string source_properties, destination_properties;  // names of files; empty: none
   bool is_once = false;                                   // ends when all is copied
+  bool is_dry_run = false;                                // tells what would be done, and does nothing
+  bool has_trial = false;                                 // a dry run that also tries the destination
   log::Level log_level = log::Level::info;
   Format format = Format::text;
 };
@@ -52,12 +54,12 @@ struct MergeCommand : CopyCommand {
 // Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
 // The summary of `--once` suggests `verify_command`.
 int merge(MergeCommand command, const std::string& verify_command);
+// Runs the checks of `check --connect` for the merge, and with `has_trial` those of `check --trial`.
+int dry_run(MergeCommand command);
 
 struct MirrorCommand : CopyCommand {
   config::Mirror mirror;
   std::shared_ptr<const config::Config> switch_file;  // the file that it is from, if that has `switch`
-  bool is_dry_run = false;                            // tells what would be done, and does nothing
-  bool has_trial = false;                             // a dry run that also tries the destination
 };
 // Copies topics until it is told to stop.
 int mirror(MirrorCommand command);

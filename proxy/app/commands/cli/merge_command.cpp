@@ -9,6 +9,8 @@ std::vector<Option> merge_options() {
       {"--to", "HOST:PORT,...", "Bootstrap servers of the destination cluster, or the proxy's listener for the source"},
       {"--source-config", "FILE", "Client properties for --from"},
       {"--destination-config", "FILE", "Client properties for --to"},
+      {"--dry-run", "", "Check both clusters and the first waiting records; change nothing"},
+      {"--trial", "", "With --dry-run: also try the destination on scratch topics"},
       {"--into", "TOPIC", "The topic at the destination, or a name like eu.{topic} (default: each keeps its name)"},
       {"--source-id", "ID", "Tells this source from others with the same cluster ID (default: its cluster ID)"},
       {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
@@ -35,7 +37,11 @@ std::vector<Option> merge_options() {
 }
 
 int run_merge(const Arguments& arguments) {
-  return merge(merge_of_flags(arguments), verify_command_for(arguments));
+  auto command = merge_of_flags(arguments);
+  command.is_dry_run = arguments.has("--dry-run");
+  command.has_trial = arguments.has("--trial");
+  if (command.has_trial && !command.is_dry_run) throw UsageError("--trial needs --dry-run");
+  return command.is_dry_run ? dry_run(std::move(command)) : merge(std::move(command), verify_command_for(arguments));
 }
 
 }  // namespace

@@ -1,183 +1,71 @@
 #include "proxy/jobs/mirror/trial/trial.hpp"
 
-#include <fmt/format.h>
-
-#include <charconv>
-
-#include "proxy/checks/permissions.hpp"
-#include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/trial/experiments.hpp"
 
 namespace proxy::trial {
 namespace {
 
-using namespace std::chrono_literals;
-using kafka::Freshness;
-
-constexpr auto step_timeout = 120s;
-constexpr std::chrono::milliseconds abandoned_after = 1h;  // longer than all steps can take
-
-struct Experiment {
+struct MirrorExperiment {
   Step step;
   Experiments::Restriction (Experiments::*run)();
   std::vector<Step> needs;
 };
 
-const std::vector<Experiment>& experiments() {
-  using enum Step;
-  static const std::vector<Experiment> all{
-      {create, &Experiments::create, {}},
-      {records, &Experiments::write_records, {create}},
-      {resend, &Experiments::resend, {records}},
-      {resume, &Experiments::resume, {records}},
-      {markers, &Experiments::write_markers, {records}},
-      {padding, &Experiments::pad, {records}},
-      {partitions, &Experiments::add_partition, {create}},
-      {policy, &Experiments::change_policy, {create}},
-      {seeding, &Experiments::seed, {markers, policy}},
-      {fence, &Experiments::fence, {resume}},
-      {seal, &Experiments::seal, {resume}},
-      {settings, &Experiments::change_settings, {create}},
-      {backfill, &Experiments::backfill, {create}},
+const std::vector<MirrorExperiment>& experiments() {
+  static const std::vector<MirrorExperiment> all{
+      {steps::create, &Experiments::create, {}},
+      {steps::records, &Experiments::write_records, {steps::create}},
+      {steps::resend, &Experiments::resend, {steps::records}},
+      {steps::resume, &Experiments::resume, {steps::records}},
+      {steps::markers, &Experiments::write_markers, {steps::records}},
+      {steps::padding, &Experiments::pad, {steps::records}},
+      {steps::partitions, &Experiments::add_partition, {steps::create}},
+      {steps::policy, &Experiments::change_policy, {steps::create}},
+      {steps::seeding, &Experiments::seed, {steps::markers, steps::policy}},
+      {steps::fence, &Experiments::fence, {steps::resume}},
+      {steps::seal, &Experiments::seal, {steps::resume}},
+      {steps::settings, &Experiments::change_settings, {steps::create}},
+      {steps::backfill, &Experiments::backfill, {steps::create}},
   };
   return all;
 }
 
-// The name has the time of its creation, which brokers do not report.
-std::string scratch_name(Scheduler& scheduler) {
-  return fmt::format("{}{}_{:08x}", scratch_prefix, scheduler.timestamp(), scheduler.random());
-}
-
-bool is_abandoned(std::string_view name, std::int64_t now) {
-  if (!name.starts_with(scratch_prefix)) return false;
-  name.remove_prefix(scratch_prefix.size());
-  std::int64_t created_at = 0;
-  const auto parsed = std::from_chars(name.data(), name.data() + name.size(), created_at);
-  const std::string_view rest(parsed.ptr, name.data() + name.size());
-  return parsed.ec == std::errc() && rest.size() == 9 && rest.starts_with('_') &&
-         created_at < now - abandoned_after.count();
-}
-
-// Without all of them, the verdict would be about the scratch topic's ACLs, and the topic might stay.
-Async<> require_permissions(kafka::Client& destination, std::string topic) {
+Plan plan_of(Experiments& scratch, const std::string& topic) {
   using enum kafka::Permission;
-  preflight::MissingAcls acls;
-  const auto permissions = co_await preflight::permissions_to_own(destination, acls, topic);
-  const preflight::MissingAcls::Need need{Severity::problem,
-                                          "for the trial's topic",
-                                          {create, read, write, remove, alter, describe_configs, alter_configs}};
-  if (acls.require(need, fmt::format("--topic {} --resource-pattern-type prefixed", scratch_prefix), permissions))
-    co_return;
-  preflight::Report report;
-  acls.report(destination, report);
-  throw MissingPermissions(report.findings.all().front().text());
-}
-
-// It goes by the name, because the response with the topic's id may have been lost.
-Async<StepResult> remove_topic(kafka::Client& destination, std::string topic) {
-  try {
-    auto deleting = destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
-    co_await deleting;
-    co_return StepResult{Step::remove, Outcome::works};
-  } catch (const kafka::Error& error) {
-    co_return StepResult{Step::remove, Outcome::fails,
-                         fmt::format("{}. Remove it with: {} --delete --topic {}", error.what(),
-                                     destination.cluster().tool_command("kafka-topics.sh"), topic)};
-  }
-}
-
-// Brokers refuse to delete a topic before they find that it does not exist.
-Async<> require_deletion(kafka::Client& destination, std::string topic) {
-  auto deleting = destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
-  try {
-    co_await deleting;
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    throw BlockedError(std::string("its topic could not be deleted afterwards: ") + error.what());
-  }
-}
-
-Async<std::set<std::int32_t>> reachable_brokers(kafka::Client& destination) {
-  std::map<std::int32_t, Async<kafka::Features>> probes;
-  for (const auto& broker : destination.metadata().brokers)
-    probes[broker.first] = destination.probe_broker(broker.first);
-  std::set<std::int32_t> reachable;
-  for (auto& probe : probes) {
-    try {
-      co_await probe.second;
-      reachable.insert(probe.first);
-    } catch (const kafka::Error& error) {
-      log::debug(error.what());
-    }
-  }
-  co_return reachable;
-}
-
-Async<> remove_abandoned_topics(kafka::Client& destination) {
-  co_await destination.refresh_metadata();
-  std::vector<std::string> names;
-  for (const auto& topic : destination.metadata().topics)
-    if (is_abandoned(topic.first, destination.scheduler().timestamp())) names.push_back(topic.first);
-  for (const auto& name : names) {
-    const auto result = co_await remove_topic(destination, name);
-    if (result.outcome == Outcome::works) log::info("deleted the topic of an earlier trial", {{"topic", name}});
-  }
-}
-
-Async<StepResult> carry_out(Scheduler& scheduler, Experiments& scratch, const Experiment& experiment,
-                            const std::function<bool()>& is_interrupted) {
-  const auto step = experiment.step;
-  auto task = (scratch.*experiment.run)();
-  for (const auto deadline = scheduler.now() + step_timeout; !task.is_done();) {
-    // A request to create the topic must not overtake the one that deletes it.
-    if (is_interrupted() && step != Step::create) co_return StepResult{step, Outcome::skipped, "interrupted"};
-    if (scheduler.now() > deadline)
-      co_return StepResult{step, Outcome::fails, fmt::format("no result within {} s", step_timeout.count())};
-    co_await scheduler.sleep(20ms);
-  }
-  try {
-    const auto restriction = co_await task;
-    co_return StepResult{step, restriction.empty() ? Outcome::works : Outcome::limited, restriction};
-  } catch (const std::runtime_error& error) {
-    co_return StepResult{step, Outcome::fails, error.what()};
-  }
+  Plan plan{{topic}, {create, read, write, remove, alter, describe_configs, alter_configs}, {}, steps::remove};
+  for (const auto& [step, run, needs] : experiments())
+    plan.experiments.push_back({step, std::bind_front(run, &scratch), needs, run == &Experiments::create});
+  return plan;
 }
 
 }  // namespace
 
 Async<Verdict> run_trial(const config::Mirror& config, kafka::Client& destination,
                          std::function<bool()> is_interrupted) {
-  auto& scheduler = destination.scheduler();
-  const auto topic = scratch_name(scheduler);
+  const auto topic = scratch_name(destination.scheduler());
   co_await destination.connect(kafka::Use::write);
-  co_await require_permissions(destination, topic);
-  co_await require_deletion(destination, topic);
-  co_await remove_abandoned_topics(destination);
-  const auto brokers = co_await reachable_brokers(destination);
-  if (is_interrupted()) co_return Verdict{{}, true};
-  log::info("starting the trial", {{"topic", topic}});
-
   Experiments scratch(config, destination, topic);
-  Verdict verdict;
-  for (const auto& experiment : experiments()) {
-    const auto missing = std::ranges::find_if(experiment.needs, [&](Step step) { return !verdict.has_passed(step); });
-    StepResult result{experiment.step, Outcome::skipped, "interrupted"};
-    if (!is_interrupted() && missing != experiment.needs.end())
-      result.detail = fmt::format("it needs the step {}", info_of(*missing).name);
-    else if (!is_interrupted())
-      result = co_await carry_out(scheduler, scratch, experiment, is_interrupted);
-    if (result.outcome == Outcome::fails) {
-      const auto remaining = co_await reachable_brokers(destination);
-      if (!std::ranges::includes(remaining, brokers)) result.outcome = Outcome::unknown;
-    }
-    verdict.results.push_back(std::move(result));
-  }
-  auto removal = co_await remove_topic(destination, topic);
-  if (removal.outcome == Outcome::works && !verdict.has_passed(Step::create))
-    removal = {Step::remove, Outcome::skipped, "it needs the step create, which has left no topic"};
-  verdict.results.push_back(std::move(removal));
-  verdict.is_interrupted = is_interrupted();
-  co_return verdict;
+  const auto plan = plan_of(scratch, topic);
+  co_return co_await run_plan(plan, destination, is_interrupted);
+}
+
+Verdict with_mirror_steps(const Verdict& verdict) {
+  if (verdict.results.empty()) return verdict;
+  Verdict untried;
+  for (const auto& experiment : experiments())
+    untried.results.push_back({experiment.step, Outcome::skipped, "only a mirror needs it"});
+  return combine(verdict, untried);
+}
+
+void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report) {
+  if (verdict.has_failed(steps::markers) && report.marker_obstacle.empty())
+    report.marker_obstacle = "markers have failed in the trial";
+  auto& abilities = report.abilities;
+  abilities.has_padding &= !verdict.has_failed(steps::padding);
+  abilities.has_policy_changes &= !verdict.has_failed(steps::policy);
+  abilities.has_backfill &= !verdict.has_failed(steps::markers) && !verdict.has_failed(steps::backfill);
+  for (const auto& step : {steps::markers, steps::policy, steps::seeding})
+    abilities.has_seeding &= !verdict.has_failed(step);
 }
 
 }  // namespace proxy::trial

@@ -1,20 +1,20 @@
 #pragma once
-#include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/mirror/trial/verdict.hpp"
+#include "proxy/jobs/copy/trial/runner.hpp"
+#include "proxy/jobs/mirror/preflight/preflight.hpp"
+#include "proxy/jobs/mirror/trial/steps.hpp"
 
 namespace proxy::trial {
 
-inline constexpr std::string_view scratch_prefix = "__mirrorpid_trial_";
-
-struct MissingPermissions : BlockedError {
-  using BlockedError::BlockedError;
-};
-
-// Does on a scratch topic what a mirror and a promotion need, and deletes the topic, also after `is_interrupted`. That
-// of a trial which was killed over an hour ago goes too. Of `config`, only the options for copies count.
-// Throws std::runtime_error if the trial cannot begin, which is BlockedError for a missing permission or API. Then
-// nothing was created.
+// Does on a scratch topic what a mirror and a promotion need. Of `config`, only the options for copies count. Throws
+// as run_plan() does, and if the destination lacks an API that every mirror needs.
 Async<Verdict> run_trial(const config::Mirror& config, kafka::Client& destination,
                          std::function<bool()> is_interrupted);
+
+// Adds the mirror's steps that the verdict of another trial lacks, as skipped. Scripts look them up in the JSON of
+// `check --trial`, which up to release 0.9 has tried them for every file.
+Verdict with_mirror_steps(const Verdict& verdict);
+
+// Takes what has failed from the means with which the mirror's topics are estimated.
+void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report);
 
 }  // namespace proxy::trial

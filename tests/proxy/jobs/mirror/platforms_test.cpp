@@ -31,7 +31,7 @@ Outcomes shortfalls(Pair& pair) {
   for (const auto& result : try_destination(pair).results) {
     if (result.outcome == trial::Outcome::works) continue;
     UNSCOPED_INFO(result.detail);
-    outcomes[info_of(result.step).name] = name_of(result.outcome);
+    outcomes[result.step.name] = name_of(result.outcome);
   }
   REQUIRE_FALSE(has_scratch_topic(pair.b));
   return outcomes;
@@ -81,7 +81,7 @@ TEST_CASE("a trial that is interrupted at any moment removes its topic") {
   const auto at = pair.clock.now() + GENERATE(range(0, 12)) * 250ms;
   const auto verdict = try_destination(pair, [&] { return pair.clock.now() >= at; });
   CHECK(verdict.is_interrupted);
-  CHECK_FALSE(verdict.has_passed(trial::Step::settings));
+  CHECK_FALSE(verdict.has_passed(trial::steps::settings));
   pair.run_for(1min);
   CHECK_FALSE(has_scratch_topic(pair.b));
 }

@@ -1,5 +1,8 @@
 #pragma once
-#include "proxy/jobs/mirror/preflight/preflight.hpp"
+#include <string>
+#include <vector>
+
+#include "proxy/checks/report.hpp"
 
 // What a trial has found out about a destination. These functions do no I/O.
 namespace proxy::trial {
@@ -11,22 +14,11 @@ inline constexpr FindingType essential_step{"trial_failed"};
 inline constexpr FindingType optional_steps{"trial_limits"};
 }  // namespace found
 
-// In the order in which they are tried.
-enum class Step {
-  create,
-  records,
-  resend,
-  resume,
-  markers,
-  padding,
-  partitions,
-  policy,
-  seeding,
-  fence,
-  seal,
-  settings,
-  backfill,
-  remove,
+struct Step {
+  const char* name;  // identifies the step, and is stable for scripts
+  const char* tries;
+  const char* rules_out;  // if it fails
+  bool is_essential;      // a failure is a problem whichever topics are copied
 };
 
 enum class Outcome {
@@ -37,13 +29,6 @@ enum class Outcome {
   skipped,
 };
 
-struct StepInfo {
-  const char* name;  // stable, for scripts
-  const char* tries;
-  const char* rules_out;  // if it fails
-  bool is_essential;      // a failure is a problem whichever topics are mirrored
-};
-const StepInfo& info_of(Step step);
 const char* name_of(Outcome outcome);
 
 struct StepResult {
@@ -56,13 +41,17 @@ struct Verdict {
   std::vector<StepResult> results;
   bool is_interrupted = false;
 
-  bool has_passed(Step step) const;
-  bool has_failed(Step step) const;
+  // Null if the trial has no such step.
+  const StepResult* find(const Step& step) const;
+  bool has_passed(const Step& step) const;
+  bool has_failed(const Step& step) const;
 };
+
+// One table for two trials of a destination. A step that both have appears once, and fails if it has failed in either.
+// The first trial's last step, which removes the topics, stays last.
+Verdict combine(Verdict first, const Verdict& second);
 
 // Adds the failures as findings.
 void report_failures(const Verdict& verdict, preflight::Report& report);
-// Takes what has failed from the means with which the mirror's topics are estimated.
-void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report);
 
 }  // namespace proxy::trial
