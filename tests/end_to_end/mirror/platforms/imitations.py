@@ -15,6 +15,7 @@ _INVALID_REPLICATION_FACTOR, _INVALID_CONFIG, _POLICY_VIOLATION = 38, 40, 44
 
 class ApacheKafka:
     missing_apis = ()
+    filtered_apis = ()  # whose requests go to filter()
     ignored_settings = ()
     marker_error = 0
     checks_crc_first = False
@@ -24,6 +25,9 @@ class ApacheKafka:
 
     def refusal(self, topic, configs, replicas=None):
         """(error code, message) or None. `replicas` is None unless the topic is being created."""
+
+    def filter(self, request):
+        """May change the request's body. Returns None, or a function that changes the response's body."""
 
 
 class MskExpress(ApacheKafka):
@@ -123,6 +127,7 @@ class _Connection(threading.Thread):
         if key in platform.missing_apis:
             raise kafka_wire.Closed("the API is not offered")
         handlers = {0: self._produce, 18: self._versions, 19: self._create, 27: self._markers, 44: self._alter}
+        handlers |= dict.fromkeys(platform.filtered_apis, self._delegate)
         if key not in handlers:
             return kafka_wire.frame(payload)
         request = kafka_wire.parse_request(payload, may_have_rest=True)
@@ -133,6 +138,11 @@ class _Connection(threading.Thread):
         )
 
     # Each of the following returns whether it has changed the request.
+
+    def _delegate(self, platform, request):
+        if change := platform.filter(request):
+            self._edit_response(request, change)
+        return True
 
     def _versions(self, platform, request):
         def change(body):

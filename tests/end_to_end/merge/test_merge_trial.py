@@ -1,0 +1,318 @@
+"""The trial of listeners and merges, and their internal topics at a destination that refuses settings."""
+
+import json
+import re
+import shlex
+import subprocess
+import unittest
+
+from tests.end_to_end import admin, copying, kafka, secured, source_topics
+from tests.end_to_end.merge import faulty_destinations as faulty
+from tests.end_to_end.mirror.platforms import imitations
+from tests.end_to_end.secured import CREATE, DELETE, DESCRIBE_CONFIGS, READ, WRITE
+from tests.end_to_end.versions import long_only
+from tests.support import mirrorpid
+from tests.support.authority import Authority
+from tests.support.process import temporary_directory, wait_until
+
+_TIMEOUT = 120  # seconds
+_STATE, _POSITIONS, _SCRATCH = "__mirror_state", "__mirrorpid_merges", "__mirrorpid_trial_"
+_STEPS = ["create", "ids", "refusal", "recovery", "runs", "topic_id", "state", "positions", "remove"]
+_NOT_NEEDED = "only a mirror needs it"
+_LITERAL, _PREFIXED = 3, 4
+
+_authority = Authority()
+# Each is the source of the tests that have the other as their destination.
+_filtered = imitations.ImitatingCluster("4.4.0")
+_secured = secured.SecuredCluster("4.4.0", _authority, 0, extra=secured.AUTHORIZER)
+
+
+def setUpModule():
+    _authority.issue("broker")
+    for cluster in (_filtered, _secured):
+        unittest.addModuleCleanup(cluster.close)
+    kafka.start_all([_filtered, _secured])
+    for cluster, topic in ((_filtered, "payments"), (_secured, "orders")):
+        cluster.create_topic(topic)
+        source_topics.produce(cluster, topic, source_topics.records(10), producer_id=5, producer_epoch=0, base_sequence=0)
+
+
+def _topics(cluster):
+    names = (topic["name"] for topic in admin.call(cluster, "Metadata", 9, {"topics": None})["topics"])
+    return {name for name in names if name != "__consumer_offsets"}
+
+
+def _run(*arguments):
+    command = [mirrorpid.program(), *arguments]
+    return subprocess.run(command, capture_output=True, text=True, timeout=_TIMEOUT, check=False)
+
+
+def _listener():
+    source = mirrorpid.Source("eu", _secured.cluster_id)
+    source.choose_ports()
+    return source
+
+
+def _check(depth, destination, **keys):
+    """(exit code, JSON)"""
+    file = temporary_directory("trial-") / "config.yaml"
+    file.write_text(json.dumps({"version": 1, "destination": destination, "state": {"partitions": 2}, **keys}))
+    done = _run("check", "--config", file, depth, "--format", "json")
+    assert done.stdout, done.stderr
+    return done.returncode, json.loads(done.stdout)
+
+
+def _is_compacted(configs):
+    return configs.get("cleanup.policy") == "compact"
+
+
+def _tried(result):
+    return {row["step"]: row["result"] for row in result["trial"] if row["detail"] != _NOT_NEEDED}
+
+
+def _shortfalls(result):
+    return {step: outcome for step, outcome in _tried(result).items() if outcome != "works"}
+
+
+def _messages(findings, code):
+    return "\n".join(finding["message"] for finding in findings if finding["code"] == code)
+
+
+class FilteredCase(unittest.TestCase):
+    def setUp(self):
+        self.addCleanup(self.empty_the_destination)
+        self.merge = {"name": "us", "source": {"bootstrap_servers": _secured.bootstrap}, "topics": ["orders"]}
+        self.both = {"sources": [_listener().config()], "merges": [self.merge]}
+
+    def empty_the_destination(self):
+        _filtered.platform = imitations.ApacheKafka()
+        for topic in _topics(_filtered) - {"payments"}:
+            _filtered.delete_topic(topic)
+
+    def check(self, platform, depth, **keys):
+        _filtered.platform = platform
+        return _check(depth, {"bootstrap_servers": _filtered.relayed.bootstrap}, **keys)
+
+    def trial(self, platform, **keys):
+        exit_code, result = self.check(platform, "--trial", **(keys or self.both))
+        wait_until(lambda: not any(_SCRATCH in topic for topic in _topics(_filtered)), _TIMEOUT, "the topics to go")
+        return exit_code, result
+
+
+class Steps(FilteredCase):
+    def assert_fails(self, platform, step, detail, exit_code=3, skipped=()):
+        actual, result = self.trial(platform)
+        self.assertEqual(_shortfalls(result), {step: "fails"} | dict.fromkeys(skipped, "skipped"), result["trial"])
+        (row,) = (row for row in result["trial"] if row["step"] == step)
+        self.assertIn(detail, row["detail"])
+        self.assertTrue(row["rules_out"])
+        self.assertEqual(actual, exit_code, result)
+        return result
+
+    def test_create(self):
+        platform = faulty.RefusesTopics(lambda configs, _: "cleanup.policy" not in configs)
+        self.assert_fails(platform, "create", "Not allowed here", skipped=_STEPS[1:6])
+
+    def test_a_broker_that_refuses_negative_ids_cannot_be_a_destination(self):
+        result = self.assert_fails(faulty.RefusesNegativeIds(), "ids", "error 59", skipped=["runs"])
+        self.assertIn("this broker cannot be a destination", _messages(result["problems"], "trial_failed"))
+
+    @long_only
+    def test_ids_that_are_deduplicated(self):
+        self.assert_fails(faulty.DeduplicatesNegativeIds(), "ids", "without storing both", skipped=["runs"])
+
+    @long_only
+    def test_ids_that_lose_their_epoch(self):
+        self.assert_fails(faulty.ResetsEpochs(), "ids", "epoch 0 and sequence 7, instead of", skipped=["runs"])
+
+    def test_refusal(self):
+        self.assert_fails(faulty.ChecksNoBatch(), "refusal", "stored the batch")
+
+    def test_recovery(self):
+        self.assert_fails(faulty.LacksOffsetForLeaderEpoch(), "recovery", "OffsetForLeaderEpoch")
+
+    def test_runs(self):
+        self.assert_fails(faulty.DropsUnacknowledged(), "runs", "after 0 of the 7")
+
+    @long_only
+    def test_runs_out_of_order(self):
+        self.assert_fails(faulty.ReordersUnacknowledged(), "runs", "sequence 9, instead of")
+
+    def test_topic_id(self):
+        self.assert_fails(faulty.LacksTopicIds(), "topic_id", "has none", exit_code=0)
+
+    # With one broker, the state topic asks for one replica, and the positions' topic ends at the cluster's default.
+
+    def test_state(self):
+        platform = faulty.RefusesTopics(lambda configs, replicas: _is_compacted(configs) and replicas == 1)
+        self.assert_fails(platform, "state", "Not allowed here")
+
+    def test_positions(self):
+        platform = faulty.RefusesTopics(lambda configs, replicas: _is_compacted(configs) and replicas != 1)
+        result = self.assert_fails(platform, "positions", "Not allowed here", exit_code=0)
+        self.assertIn(f"--create --topic {_POSITIONS}", _messages(result["warnings"], "own_topic_refused"))
+
+    def test_remove(self):
+        exit_code, result = self.check(faulty.KeepsTopics(), "--trial", **self.both)
+        self.assertEqual((exit_code, _shortfalls(result)), (3, {"remove": "fails"}), result)
+        named = re.findall(r"--delete --topic (\w+)", _messages(result["problems"], "trial_failed"))
+        self.assertEqual(set(named), _topics(_filtered) - {"payments"})
+
+    @long_only
+    def test_internal_topics_that_are_not_compacted(self):
+        _, result = self.trial(faulty.IgnoresCompaction())
+        self.assertEqual(_shortfalls(result), {"state": "fails", "positions": "fails"}, result)
+
+
+class Files(FilteredCase):
+    def test_a_file_is_not_failed_by_what_it_does_not_need(self):
+        cases = (
+            (faulty.ChecksNoBatch(), {"merges": [self.merge]}, "refusal"),
+            (faulty.DropsUnacknowledged(), {"merges": [self.merge | {"pipelining": "off"}]}, "runs"),
+            (faulty.LacksOffsetForLeaderEpoch(), {"sources": self.both["sources"]}, "recovery"),
+        )
+        for platform, keys, step in cases:
+            with self.subTest(step):
+                exit_code, result = self.trial(platform, **keys)
+                self.assertEqual((exit_code, _shortfalls(result)), (0, {step: "fails"}), result)
+                self.assertIn(step, _messages(result["warnings"], "trial_limits"))
+
+    def test_the_json_of_a_file_without_mirrors_still_has_the_mirrors_steps(self):
+        exit_code, result = self.trial(imitations.MskServerless())
+        self.assertEqual((exit_code, _shortfalls(result)), (0, {"state": "limited"}), result)
+        outcomes = {row["step"]: row["result"] for row in result["trial"]}
+        self.assertEqual({outcomes[step] for step in ("records", "markers", "backfill")}, {"skipped"})
+        self.assertEqual(_topics(_filtered), {"payments"})
+
+    @long_only
+    def test_a_file_with_a_mirror_and_a_listener_gets_one_table(self):
+        mirror = {"name": "one", "source": self.merge["source"], "topics": ["orders"]}
+        exit_code, result = self.trial(faulty.RefusesNegativeIds(), sources=self.both["sources"], mirrors=[mirror])
+        steps = [row["step"] for row in result["trial"]]
+        self.assertEqual((len(steps), steps[0], steps[-1]), (len(set(steps)), "create", "remove"))
+        self.assertEqual((exit_code, _tried(result)["markers"], _tried(result)["ids"]), (3, "works", "fails"), result)
+
+    def test_a_merge_through_another_process_is_not_tried(self):
+        with mirrorpid.Mirrorpid([_listener()], _filtered.bootstrap) as proxy:
+            address = "{}:{}".format(*proxy.address("eu"))
+            done = _run("merge", "--from", _secured.bootstrap[0], "--to", address, "orders", "--dry-run", "--trial")
+            merge = self.merge | {"listener": {"bootstrap_servers": [address]}}
+            exit_code, result = self.trial(imitations.ApacheKafka(), merges=[merge])
+        self.assertEqual((done.returncode, done.stdout), (0, "orders: would be merged into orders\n"), done.stderr)
+        self.assertIn("warning: [trial_not_run] the trial does not run through a listener", done.stderr)
+        self.assertEqual((exit_code, result["trial"]), (0, []), result)
+        self.assertIn("that proxy's file", _messages(result["warnings"], "trial_not_run"))
+
+
+class DryRun(FilteredCase):
+    def dry_run(self, *arguments):
+        return copying.run("merge", _secured, _filtered.relayed, *arguments, "--dry-run")
+
+    def test_it_prints_the_table_and_leaves_nothing_behind(self):
+        exit_code, output = self.dry_run("orders", "--into", "all", "--trial")
+        self.assertEqual((exit_code, re.findall(r"^  (\w+) +works ", output, re.MULTILINE)), (0, _STEPS), output)
+        self.assertIn("orders: would be merged into all", output)
+        wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
+
+    def test_it_fails_for_a_pattern_without_a_match_and_for_a_refused_state_topic(self):
+        exit_code, output = self.dry_run("ordres")
+        self.assertEqual((exit_code, "error: [unmatched]" in output), (1, True), output)
+        _filtered.platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
+        exit_code, output = self.dry_run("orders")
+        self.assertEqual((exit_code, "error: [own_topic_refused]" in output), (3, True), output)
+
+    def test_the_trial_needs_a_dry_run(self):
+        exit_code, output = copying.run("merge", _secured, _filtered, "orders", "--trial")
+        self.assertEqual((exit_code, "--trial needs --dry-run" in output), (2, True), output)
+
+
+class RefusedSettings(FilteredCase):
+    def proxy(self):
+        return mirrorpid.Mirrorpid([_listener()], _filtered.relayed.bootstrap, {"state": {"partitions": 2}})
+
+    def test_a_merge_creates_its_topics_without_the_settings_that_they_can_do_without(self):
+        self.assertEqual(self.check(imitations.MskServerless(), "--connect", **self.both)[0], 0)
+        exit_code, log = copying.run("merge", _secured, _filtered.relayed, "orders", "--once", "--group", "serverless")
+        self.assertEqual((exit_code, _filtered.end_offset("orders", 0)), (0, 10), log)
+        self.assertIn("delete.retention.ms, min.insync.replicas, unclean.leader.election.enable", log)
+        for topic in (_STATE, _POSITIONS):
+            self.assertEqual(admin.configs(_filtered, topic)["cleanup.policy"], "compact")
+
+    def test_the_proxy_drops_only_the_setting_that_is_refused(self):
+        _filtered.platform = faulty.RefusesTopics(lambda configs, _: "min.insync.replicas" in configs)
+        with self.proxy() as proxy:
+            wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
+            self.assertRegex(proxy.stop(), r"refuses some settings of the state topic.* configs=min.insync.replicas\n")
+
+    def test_a_long_expiration_cannot_do_without_its_setting(self):
+        state = {"producer_id_expiration": "48h"}
+        exit_code, result = self.check(imitations.MskServerless(), "--connect", **self.both, state=state)
+        self.assertEqual(exit_code, 3, result)
+        self.assertIn("--config delete.retention.ms=172800000", _messages(result["problems"], "own_topic_refused"))
+
+    def test_check_and_the_start_say_what_to_create_and_then_pass(self):
+        platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
+        exit_code, result = self.check(platform, "--connect", **self.both)
+        self.assertEqual(exit_code, 3, result)
+        command = re.search(r"`(kafka-topics.sh .*?)`", _messages(result["problems"], "own_topic_refused"))[1]
+        proxy = self.proxy()
+        self.addCleanup(proxy.close)
+        proxy.launch(fresh_ports=True)
+        self.assertIn(command, proxy.wait_for_end(_TIMEOUT, exit_code=1))
+
+        words = shlex.split(command)
+        option = dict(zip(words, words[1:], strict=False))
+        configs = dict([option["--config"].split("=")])
+        _filtered.create_topic(option["--topic"], int(option["--partitions"]), configs)
+        exit_code, result = self.trial(platform)
+        self.assertEqual((exit_code, _shortfalls(result)), (0, {"positions": "fails"}), result)
+        with self.proxy() as proxy:
+            wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
+
+
+class Permissions(unittest.TestCase):
+    def allow(self, hub, name, pattern, *operations):
+        acl = {"resource_type": secured.TOPIC, "resource_name": name, "resource_pattern_type": pattern}
+        acl |= {"principal": f"User:{secured.USER}", "host": "*", "permission_type": secured.ALLOW}
+        admin.call(hub, "CreateAcls", 3, {"creations": [acl | {"operation": one} for one in operations]})
+
+    def assert_passes_with_the_manuals_acls(self, hub):
+        client = {key: str(value) for key, value in secured.librdkafka_properties("login", _authority).items()}
+        del client["ssl.ca.location"]
+        destination = {"bootstrap_servers": hub.login_bootstrap("login"), "client": client}
+        merge = {"name": "us", "source": {"bootstrap_servers": _filtered.bootstrap}, "topics": ["payments"]}
+        before = _topics(hub)
+
+        def check_until(is_expected):
+            """The broker learns of an ACL a moment after the controller."""
+
+            def attempt():
+                outcome = _check("--trial", destination, sources=[_listener().config()], merges=[merge])
+                return is_expected(*outcome) and outcome
+
+            return wait_until(attempt, 60, "the ACLs to take effect")
+
+        self.allow(hub, "payments", _LITERAL, CREATE, READ, WRITE, DESCRIBE_CONFIGS)
+        self.allow(hub, _STATE, _LITERAL, CREATE, READ, WRITE, DESCRIBE_CONFIGS)
+        self.allow(hub, "__mirrorpid_", _PREFIXED, CREATE, READ, WRITE)
+        missing = "the trial cannot begin: not authorized at the destination: Delete, DescribeConfigs, needed"
+        exit_code, result = check_until(lambda _, result: missing in _messages(result["problems"], "not_permitted"))
+        self.assertEqual((exit_code, result["trial"], len(result["problems"])), (3, [], 1), result)
+        self.assertIn(f"--topic {_SCRATCH} --resource-pattern-type prefixed", result["problems"][0]["message"])
+
+        self.allow(hub, _SCRATCH, _PREFIXED, DELETE, DESCRIBE_CONFIGS)
+        exit_code, result = check_until(lambda _, result: result["trial"])
+        self.assertEqual((exit_code, _tried(result)), (0, dict.fromkeys(_STEPS, "works")), result)
+        wait_until(lambda: _topics(hub) == before, _TIMEOUT, "the scratch topics to go")
+
+    def test_kafka_4_4(self):
+        self.assert_passes_with_the_manuals_acls(_secured)
+
+    @long_only
+    def test_kafka_3_6(self):
+        hub = secured.SecuredCluster("3.6.2", _authority, 0, extra=secured.AUTHORIZER)
+        self.assert_passes_with_the_manuals_acls(self.enterContext(hub))
+
+
+if __name__ == "__main__":
+    unittest.main()
