@@ -34,7 +34,8 @@ def setUpModule():
     kafka.start_all([_filtered, _secured])
     for cluster, topic in ((_filtered, "payments"), (_secured, "orders")):
         cluster.create_topic(topic)
-        source_topics.produce(cluster, topic, source_topics.records(10), producer_id=5, producer_epoch=0, base_sequence=0)
+        records = source_topics.records(10)
+        source_topics.produce(cluster, topic, records, producer_id=5, producer_epoch=0, base_sequence=0)
 
 
 def _topics(cluster):
