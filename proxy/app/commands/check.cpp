@@ -198,7 +198,7 @@ void try_destinations(const config::Config& config, Format format, Connected& co
   for (const auto& merge : config.merges) {
     if (&readable_destination_of(config, merge) == &config.destination) continue;
     preflight::CopyReport report;
-    merge_trial::report_untried(report);
+    report.findings.add(merge_trial::untried_warning());
     connected.add_copy(report, merge);
   }
 }

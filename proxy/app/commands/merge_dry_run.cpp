@@ -44,7 +44,7 @@ trial::Verdict check_clusters(const MergeCommand& command, preflight::MergeRepor
   report.findings = with_unmatched_as_failure(report.findings);
   if (destination.metadata().brokers.empty()) return {};  // the preflight has said why
   if (destination.cluster().is_listener()) {
-    if (command.has_trial) merge_trial::report_untried(report);
+    if (command.has_trial) report.findings.add(merge_trial::untried_warning());
     return {};
   }
   const auto file = file_of(command);

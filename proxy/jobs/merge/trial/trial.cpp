@@ -80,10 +80,12 @@ Async<trial::Verdict> run_trial(const Needs& needs, kafka::Client& destination, 
   co_return co_await trial::run_plan(plan, destination, is_interrupted);
 }
 
-void report_untried(preflight::Report& report) {
-  report.add(trial::found::cannot_begin, Severity::warning, {},
-             "the trial does not run through a listener, which changes the producer IDs",
-             "Run `mirrorpid check --trial` with that proxy's file, which also tries what a merge needs");
+Finding untried_warning() {
+  return {&trial::found::cannot_begin,
+          Severity::warning,
+          {},
+          "the trial does not run through a listener, which changes the producer IDs",
+          "Run `mirrorpid check --trial` with that proxy's file, which also tries what a merge needs"};
 }
 
 }  // namespace proxy::merge_trial

@@ -19,6 +19,6 @@ Needs needs_of(const config::Config& config);
 Async<trial::Verdict> run_trial(const Needs& needs, kafka::Client& destination, std::function<bool()> is_interrupted);
 
 // The warning for a merge that is not tried, because it writes through another process's listener.
-void report_untried(preflight::Report& report);
+Finding untried_warning();
 
 }  // namespace proxy::merge_trial
