@@ -189,7 +189,8 @@ class OtherCredentials(Guide):
             self.follow("Switch to the login")
             shop.wait_for_progress()
         with self.shop_at(self.address(self.b), (self.authority.directory / "logins/b/shop.properties").read_text()):
-            self.follow("Leave with the login")
+            self.shell.expect("cp logins.yaml mirrorpid.yaml")
+            self.follow("Leave the proxy")
         self.assert_complete(self.b)
 
 

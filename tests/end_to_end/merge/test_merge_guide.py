@@ -25,19 +25,20 @@ NODE_PORTS = 10
 
 
 class Arithmetic(unittest.TestCase):
-    def test_the_bits_and_the_salt_of_the_guide_give_its_ids(self):
-        text = Page("docs/merge-guide.md", {}).text
-        drawn = re.findall(r"(?m)^(1) +([01]{32}) +([01]{31}) += +(0x\w+)$", text)
-        self.assertEqual(len(drawn), 2)
-        for *fields, mapped in drawn:
-            self.assertEqual(int("".join(fields), 2), int(mapped, 16))
-        addition = re.search(r"(0x\w+) \+ (0x\w+) += +(0x\w+)", text)
+    def test_the_region_and_the_salt_of_the_design_give_the_guides_ids(self):
+        design, guide, state = (Page(f"docs/{name}.md", {}).text for name in ("design", "merge-guide", "state-topic"))
+        rows = re.findall(r"(?m)^\w+: producer 5 .* (0x\w{8}) +(0x\w{16})$", design)
+        self.assertEqual(len(rows), 2)
+        for region, mapped in rows:
+            self.assertEqual(1 << 63 | int(region, 16) << 31 | 5, int(mapped, 16))
+            self.assertIn(f"producerId: {int(mapped, 16) - 2**64}", guide)
+        addition = re.search(r"(0x\w+) \+ (0x\w+) += +(0x\w+)", design)
         natural, low_bits, salted = (int(word, 16) for word in addition.groups())
-        self.assertEqual(int(re.search(r"salt (-?\d+),", text)[1]) % 2**32, low_bits)
+        self.assertEqual(int(re.search(r"salt (-?\d+),", state)[1]) % 2**32, low_bits)
         self.assertEqual((natural + low_bits) % 2**32, salted)
-        listed = f"region {salted} ({salted:#x}), id {int(drawn[1][3], 16) - 2**64} {drawn[1][3]}"
-        self.assertIn(listed, text)
-        self.assertEqual([int(region, 2) for _, region, _, _ in drawn], [natural, salted])
+        listed = f"region {salted} ({salted:#x}), id {int(rows[1][1], 16) - 2**64} {rows[1][1]}"
+        self.assertIn(listed, state)
+        self.assertEqual([int(region, 16) for region, _ in rows], [natural, salted])
 
 
 class Guide(unittest.TestCase):
@@ -120,10 +121,12 @@ class Guide(unittest.TestCase):
         self.assertEqual(self.stored_ids(self.hub)[-1], salted)
 
     def test_every_command_prints_what_the_guide_says(self):
-        self.follow("An ID, bit by bit", "Grant access", "Merge with one line", "Merge from a file")
+        self.shell.follow(Page("docs/design.md", {}), "")
+        self.follow("Grant access", "Merge with one line", "Merge from a file")
         for name, offset in (("eu", 1000), ("us", 300)):
             admin.commit(self.clusters[name], "billing", "orders", {0: offset})
-        self.follow("Check the result", "Move an application", "Two regions that collide")
+        self.follow("Check the result", "Move an application")
+        self.shell.follow(Page("docs/state-topic.md", {}), "")
         self.assertEqual(self.stored_ids(self.hub)[1], self.salted_id())
         with self.subTest("in a container"):
             self.merge_in_a_container()
