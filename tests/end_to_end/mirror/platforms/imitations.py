@@ -1,4 +1,4 @@
-"""Filters that make Apache Kafka behave as managed services are reported to. docs/platforms.md has the differences."""
+"""Filters that make Apache Kafka behave as managed services are reported to. docs/platforms.md has the effects."""
 
 import contextlib
 import socket
