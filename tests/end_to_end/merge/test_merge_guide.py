@@ -73,9 +73,7 @@ class Guide(unittest.TestCase):
             replacements[f"{name}:9093 --command-config admin"] = f"{cluster.bootstrap[0]} --command-config admin"
             replacements[f"{name}:9093"] = cluster.login_bootstrap("secure")[0]
         replacements |= {
-            "archive:9092": self.archive.bootstrap[0],
             "/var/lib/hub": f"{self.hub.directory}/data-1",
-            "/var/lib/archive": f"{self.archive.directory}/data-1",
             "127.0.0.1:9464": f"127.0.0.1:{port}",
             "0.0.0.0:19092": f"127.0.0.1:{port + 1}",
             "proxy.example:19092": f"127.0.0.1:{port + 1}",
@@ -109,6 +107,17 @@ class Guide(unittest.TestCase):
         self.shell.expect(f'docker() {{ {shlex.join(image.PODMAN)} "$@"; }}; chmod go+rx .')
         self.follow("Merge in a container")
 
+    def merge_the_hub_on(self):
+        self.shell.expect(
+            f"kafka-acls.sh --bootstrap-server {self.hub.bootstrap[0]} --add --allow-principal User:mirror"
+            " --resource-pattern-type prefixed --group mirrorpid-merge- --operation Read"
+        )
+        self.shell.expect(
+            f"mirrorpid merge --from {self.hub.login_bootstrap('secure')[0]} --source-config hub.properties"
+            f" --source-id hub --to {self.archive.bootstrap[0]} all-orders --once",
+            "... info all is copied ... records=2000 stopped_partitions=0 refused_topics=0 ...\n",
+        )
+
     def back_up_and_restore(self):
         page = Page("docs/state-topic.md", {"hub:9093": self.hub.bootstrap[0]})
         salted = self.salted_id()
@@ -131,7 +140,7 @@ class Guide(unittest.TestCase):
         with self.subTest("in a container"):
             self.merge_in_a_container()
         self.shell.expect("kill $(jobs -p); wait")  # if the container was skipped
-        self.follow("A chain")
+        self.merge_the_hub_on()
         self.assertEqual(self.stored_ids(self.archive), self.stored_ids(self.hub))
         self.follow("Another tool, through a listener")
         self.assertIn(self.stored_ids(self.hub)[-2], range(1000))
