@@ -60,7 +60,7 @@ T read(std::span<const std::byte> batch, std::size_t offset) {
 
 }  // namespace
 
-TEST_CASE("mapped ids have the bits that docs/merge-guide.md draws") {
+TEST_CASE("mapped ids have the bits that docs/design.md draws") {
   check_mapped(42, 5, -9223371946660462587);
   check_mapped(99, 5, -9223371824253894651);
   check_mapped(17, 5, static_cast<std::int64_t>(0x8000000880000005));
