@@ -207,7 +207,7 @@ TEST_CASE("a checkpoint's metadata keeps its stored form") {
   CHECK(metadata_of({0, first_id, false}) == "AQAAAAAAAAAAAAAAAAAAAA is no copy");
   for (const auto& checkpoint : {Checkpoint{5, first_id}, Checkpoint{0, first_id, false}})
     CHECK(parse_checkpoint(checkpoint.offset, metadata_of(checkpoint)) == checkpoint);
-  for (const auto* foreign : {"", "a consumer's", " is no copy", "AQAAAAAAAAAAAAAAAAAAAA "})
+  for (const auto* foreign : {"", "a consumer's", " is no copy", "AQAAAAAAAAAAAAAAAAAAAA ", "billing-worker-east-12"})
     CHECK_FALSE(parse_checkpoint(5, foreign));
 }
 

@@ -23,7 +23,8 @@ inline std::optional<Checkpoint> parse_checkpoint(std::int64_t offset, std::stri
   const bool is_copy = !metadata.ends_with(diverged_suffix);
   if (!is_copy) metadata.remove_suffix(diverged_suffix.size());
   const auto copy = mapping::TopicId::parse(metadata);
-  if (!copy) return std::nullopt;
+  // Any 22 letters, digits and hyphens parse as an ID, but few of an application's words are the text of one.
+  if (!copy || copy->text() != metadata) return std::nullopt;
   return Checkpoint{offset, *copy, is_copy};
 }
 

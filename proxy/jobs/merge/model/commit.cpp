@@ -6,6 +6,8 @@
 #include <charconv>
 #include <ranges>
 
+#include "proxy/jobs/copy/reading/checkpoint.hpp"
+
 namespace proxy {
 namespace {
 
@@ -160,9 +162,14 @@ kafka::CommittedOffset imported_commit(std::int64_t position) {
 
 MergeCommit parse_commit(const kafka::CommittedOffset& committed) {
   const std::string_view metadata = committed.metadata;
-  MergeCommit commit{committed.offset, committed.leader_epoch,
-                     mapping::TopicId::parse(metadata.substr(0, metadata.find(' ')))};
-  if (commit.pair) commit.details = parse_details(metadata);
+  MergeCommit commit{committed.offset, committed.leader_epoch};
+  // An application's metadata can begin like an ID too, so the rest must be a job's as well.
+  auto details = parse_details(metadata);
+  if (const auto checkpoint =
+          parse_checkpoint(committed.offset, details ? metadata.substr(0, metadata.find(' ')) : metadata)) {
+    commit.pair = checkpoint->copy;
+    commit.details = std::move(details);
+  }
   commit.is_imported = !commit.pair && metadata == imported_commit(committed.offset).metadata;
   return commit;
 }

@@ -384,6 +384,23 @@ TEST_CASE("a group with members or without a grant at the destination stops no o
   for (const auto* group : {"shared", "mirrorpid-x", "another-merge"}) CHECK(pair.b.commits(group).empty());
 }
 
+TEST_CASE("a group whose metadata begins like a topic ID is an application's") {
+  Following pair;
+  const auto* metadata =
+      GENERATE("billing-worker-east-12", "billing-worker-staging pid=7", "billing-worker-east-12 partition=0 offset=5");
+  pair.a.commit("billing", orders, 5, metadata);
+  CHECK(pair.check_merge().empty());
+  pair.start_merge();
+  CHECK(pair.verdict().empty());
+  CHECK(pair.at_destination() == 5);
+  CHECK(pair.move({{"billing"}}));
+
+  pair.mirror.reset();
+  pair.options().groups.clear();
+  pair.options().group = "billing";
+  CHECK(pair.check_merge().contains("foreign_group"));
+}
+
 TEST_CASE("a named group that the source hides is a problem, and a pattern without groups a warning") {
   Following pair(secured);
   pair.start_merge();
