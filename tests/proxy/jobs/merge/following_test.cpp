@@ -128,8 +128,9 @@ TEST_CASE("a commit stays before another writer's record until the printed remed
   CHECK(pair.write_and_read(20) == 10);
   CHECK(pair.verdict() == is_behind);
   CHECK_THAT(pair.said, mentions("orders: group billing is behind at the destination: a commit stays before records"));
-  CHECK_THAT(pair.said,
-             mentions("`mirrorpid groups move --config FILE --groups billing --accept members,has_offsets`"));
+  CHECK_THAT(
+      pair.said,
+      mentions("`mirrorpid groups move --config FILE --merge 'a>b' --groups billing --accept members,has_offsets`"));
   CHECK_THAT(pair.said, mentions("skips other writers' earlier records, and its own commits at the destination are"));
   CHECK(pair.behind_seconds() > 45);
   REQUIRE(pair.move({{"billing"}}));  // replacing a stamp needs no has_offsets
@@ -414,7 +415,7 @@ TEST_CASE("a named group that the source hides is a problem, and a pattern witho
   CHECK(pair.check_merge() == Codes{"not_permitted"});
 }
 
-TEST_CASE("the printed remedy selects only its group, whatever the name") {
+TEST_CASE("the printed remedy selects only its merge and its group, whatever the name") {
   Following pair;
   pair.options().groups = {".*"};
   pair.options().place.file = "my file.yaml";
@@ -423,7 +424,7 @@ TEST_CASE("the printed remedy selects only its group, whatever the name") {
   pair.a.commit("-a.b,$(c)", orders, 5);
   pair.b.commit("-a.b,$(c)", orders, 9);
   CHECK(pair.verdict() == is_not_followed);
-  CHECK_THAT(pair.said, mentions(R"(--config 'my file.yaml' --groups '\-a\.b\,\$\(c\)' --accept)"));
+  CHECK_THAT(pair.said, mentions(R"(--config 'my file.yaml' --merge 'a>b' --groups '\-a\.b\,\$\(c\)' --accept)"));
 }
 
 TEST_CASE("`status` fails if no instance lets the group follow, or has followed its rewind") {
