@@ -45,7 +45,10 @@ Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
     for (const auto& input : group.inputs) {
       const auto& target = input.partition.to;
       const auto& log = search.hub_partition(target);
-      const auto hub_offset = group.states.at_hub.offset(target).value_or(log.log_start);
+      // A stamp shows no reading at the hub, and may have passed unread records to reach the log start.
+      const auto& at_hub = group.states.at_hub;
+      const auto read_to = at_hub.stamps.contains(target) ? std::nullopt : at_hub.offset(target);
+      const auto hub_offset = read_to.value_or(log.log_start);
       if (hub_offset > log.high_watermark)
         group.plan.object(
             refused::not_checked,
@@ -54,9 +57,8 @@ Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
       const bool has_rivals =
           writers[target] > 1 || input.source.clusters->positions.source_ids(target.topic).size() != 1;
       auto& all = by_partition[&input.partition];
-      by_input[&input] = &all.emplace_back(ReturnFacts{usable_marks(input.partition), input.committed,
-                                                       group.states.at_hub.offset(target), input.partition.log_start,
-                                                       log.log_start, has_rivals});
+      by_input[&input] = &all.emplace_back(ReturnFacts{usable_marks(input.partition), input.committed, read_to,
+                                                       input.partition.log_start, log.log_start, has_rivals});
       auto& sought = search.of(input.partition);
       sought.include(all.back().begin());
       sought.see = [&all](const inspect::Sighting& sighting, bool is_found) {

@@ -300,6 +300,19 @@ TEST_CASE("an application's own commits at the destination stay, and it follows 
   CHECK(pair.verdict().empty());
 }
 
+TEST_CASE("the way back leaves a group that has never run at the destination where it is") {
+  Following pair;
+  REQUIRE(pair.read_to(10) == 10);
+  for (int round = 0; round < 9; ++round) {
+    pair.fill(pair.a, orders, 10);
+    pair.run_for(5s);
+  }
+  pair.b.delete_records(orders, 60);
+  REQUIRE(pair.read_to(10) == 60);
+  REQUIRE(pair.move({{"billing"}, proxy::group_move::Direction::back}));
+  CHECK(pair.a.committed("billing", orders) == 10);
+}
+
 TEST_CASE("all groups wait for an open transaction in any topic, which is only a warning") {
   Following pair;
   const TopicPartition output{"output", 0};
