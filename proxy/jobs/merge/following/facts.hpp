@@ -13,7 +13,7 @@ inline constexpr std::int64_t unknown_end = INT64_MAX;
 struct PartitionFacts {
   std::int64_t log_start = 0;
   Marks marks = {};
-  bool adopts_commits = false;  // the oldest mark was imported within the last hour
+  std::int64_t adopted_to = -1;  // a commit up to this offset may be one that an earlier copier has synced
 };
 
 struct TopicFacts {
@@ -29,7 +29,7 @@ struct TopicFacts {
 struct GroupFacts {
   std::shared_ptr<const kafka::GroupOffsets> at_source, at_destination;
   std::set<std::string> topics = {}, other_topics = {};  // with commits at the source: the merge's, and the rest
-  std::string error = {};                                // unless it is empty, the other fields are
+  std::string error = {};  // why the group cannot be read. The other fields are then empty
 };
 
 struct Reading {

@@ -76,6 +76,10 @@ class Round {
     const auto positions = co_await reading_positions;
     co_await read_offsets();
     co_await refresh_topics();
+    has_recent_import_ = std::ranges::any_of(*positions, [this](const auto& entry) {
+      const auto details = parse_commit(entry.second).details;
+      return details && is_recently_imported(*details);
+    });
     for (const auto& entry : topics_)
       if (clusters_.source.metadata().topic(entry.first).error != kafka::Code::unknown_topic_or_partition)
         reading.topics[entry.first] = topic_facts(entry.first, entry.second, *positions);
@@ -147,6 +151,11 @@ class Round {
     co_await refreshing;
   }
 
+  // Later, a commit before the imported mark is an operator's, who wants the group to read those records again.
+  bool is_recently_imported(const CommitDetails& details) const {
+    return std::chrono::milliseconds(clusters_.scheduler.timestamp() - details.imported_at) < std::chrono::hours(1);
+  }
+
   TopicFacts topic_facts(const std::string& name, const Topic& topic, const kafka::GroupOffsets& positions) const {
     TopicFacts facts{topic.destination, pair_of(name)};
     const auto value_of = [&](const Response<std::int64_t>& response) {
@@ -154,7 +163,9 @@ class Round {
       return response.value.value_or(unknown_end);
     };
     for (const auto& end : topic.ends) facts.ends.push_back(value_of(end));
-    for (const auto& log_start : topic.log_starts) facts.partitions.push_back({value_of(log_start)});
+    // An empty partition has no position to import, but MirrorMaker before Kafka 3.3 syncs the offset 0 for it.
+    for (const auto& log_start : topic.log_starts)
+      facts.partitions.push_back({.log_start = value_of(log_start), .adopted_to = has_recent_import_ ? 0 : -1});
     // A topic that may not be described has no partitions, and must hold the groups back too.
     const auto count = std::max<std::size_t>(clusters_.source.metadata().topic(name).leaders.size(), 1);
     if (facts.pair != topic.first_pair || count != facts.ends.size()) {
@@ -174,9 +185,8 @@ class Round {
       if (commit->details->former_pair) facts.former_pair = commit->details->former_pair;
       auto& own = facts.partitions[index];
       own.marks = std::move(commit->details->marks);
-      // Later, a commit before that mark is an operator's, who wants the group to read those records again.
-      const auto age = std::chrono::milliseconds(clusters_.scheduler.timestamp() - commit->details->imported_at);
-      own.adopts_commits = commit->details->imported == own.marks.oldest().position && age < std::chrono::hours(1);
+      if (commit->details->imported == own.marks.oldest().position && is_recently_imported(*commit->details))
+        own.adopted_to = own.marks.oldest().offset;
     }
     if (!has_begun && facts.error.empty()) facts.error = "the merge has no position for " + topic.destination;
     return facts;
@@ -199,6 +209,7 @@ class Round {
   MergeClusters& clusters_;
   std::map<std::string, Topic> topics_;
   std::map<std::string, Group> groups_;
+  bool has_recent_import_ = false;  // in any partition of the merge
 };
 
 }  // namespace

@@ -3,10 +3,9 @@
 namespace proxy::following {
 namespace {
 
-// A commit up to an imported mark is taken for one that the earlier copier has synced.
 bool is_foreign(const PartitionFacts& facts, const GroupPartition& group) {
   if (!group.commit || group.followed) return false;
-  return !facts.adopts_commits || group.has_leader_epoch || *group.commit > facts.marks.oldest().offset;
+  return group.has_leader_epoch || *group.commit > facts.adopted_to;
 }
 
 // What keeps a commit from rising to the target of `read`.

@@ -104,7 +104,7 @@ TEST_CASE("another's commit in one partition leaves the whole topic as it is") {
 }
 
 TEST_CASE("a commit up to an imported mark is adopted, and rises when the group has passed that position") {
-  PartitionFacts facts{0, Marks::imported_at({100, 130}), true};
+  PartitionFacts facts{0, Marks::imported_at({100, 130}), 130};
   facts.marks.add({{150, 180}, 50, 50});
   CHECK(decided(facts, {90, 60}) == FollowedAndOffset(90, 60));
   CHECK(decided(facts, {99, 60, 90}) == FollowedAndOffset(90, 60));

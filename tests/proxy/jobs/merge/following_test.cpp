@@ -283,6 +283,27 @@ TEST_CASE("an offset that MirrorMaker has synced stays until the group passes th
   CHECK(pair.verdict() == has_own_commits);
 }
 
+TEST_CASE("the offset 0 that MirrorMaker has synced for an empty partition is adopted, but no later reset to 0") {
+  Following pair;
+  const TopicPartition empty{"orders", 1};
+  pair.a.add_partitions("orders", 2);
+  pair.b.create_topic("orders", 2, 1);
+  pair.copy_as_client(orders, orders);
+  pair.b.commit("billing", orders, 2);
+  pair.b.commit("billing", empty, 0);
+  pair.a.commit(pair.group(), orders, 10, proxy::imported_commit(10).metadata);
+  pair.fill(pair.a, empty, 10);
+  pair.a.commit("billing", empty, 4);
+  CHECK(pair.write_and_read(10) == 20);
+  CHECK(pair.b.committed("billing", empty) == 4);
+  CHECK(pair.verdict().empty());
+
+  pair.clock.skip_dates(1h);
+  pair.b.commit("billing", empty, 0);  // the operator wants a replay
+  CHECK(pair.verdict() == has_own_commits);
+  CHECK(pair.b.committed("billing", empty) == 0);
+}
+
 TEST_CASE("an application's own commits at the destination stay, and it follows again after a failback") {
   Following pair;
   REQUIRE(pair.read_to(4) == 4);
