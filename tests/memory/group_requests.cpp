@@ -52,9 +52,12 @@ std::shared_ptr<const kafka::GroupOffsets> Handler::group_offsets(const kafka::G
 
 std::map<kafka::TopicPartition, kafka::Error> Handler::commit_offsets(const kafka::Group& group,
                                                                       const kafka::GroupOffsets& offsets) const {
-  constexpr std::size_t metadata_max = 4096;
+  constexpr std::size_t metadata_max = 4096, batch_size_max = 1 << 20;
   require(Permission::read, Resource::group, group.id);
   const bool is_share = group.type == GroupType::share;
+  std::size_t batch_size = 0;
+  for (const auto& [partition, committed] : offsets)
+    batch_size += group.id.size() + partition.topic.size() + committed.metadata.size();
   const auto error_of_group = [&] {
     if (!coordinates(offsets_topic, group.id)) return Code::not_coordinator;
     const auto* found = cluster_.groups.find(group.id);
@@ -62,6 +65,7 @@ std::map<kafka::TopicPartition, kafka::Error> Handler::commit_offsets(const kafk
     if (found == nullptr && group.committer.generation >= 0) return Code::group_id_not_found;
     if (const auto error = found != nullptr ? found->commit_error(group.committer) : Code::none; error != Code::none)
       return error;
+    if (batch_size > batch_size_max) return Code::unknown_server_error;
     return cluster_.has_min_isr(cluster_.coordinator(offsets_topic, group.id)) ? Code::none
                                                                                : Code::coordinator_not_available;
   }();

@@ -6,6 +6,22 @@
 #include "proxy/kafka/client/client.hpp"
 
 namespace proxy::kafka {
+namespace {
+
+// A coordinator writes one batch for a request, with a record for each partition. That batch must not exceed the
+// max.message.bytes of __consumer_offsets, which is 1 MiB by default.
+GroupOffsets take_commit_part(const std::string& group, GroupOffsets& offsets) {
+  constexpr std::size_t part_size_max = 256 << 10, record_overhead = 64;
+  GroupOffsets part;
+  for (std::size_t size = 0; !offsets.empty() && size < part_size_max;) {
+    auto next = offsets.extract(offsets.begin());
+    size += record_overhead + group.size() + next.key().topic.size() + next.mapped().metadata.size();
+    part.insert(std::move(next));
+  }
+  return part;
+}
+
+}  // namespace
 
 template <typename T>
 Async<T> Client::to_coordinator(CoordinatorKey key, Cluster::Purpose purpose, GroupRequest<T> send,
@@ -70,12 +86,15 @@ Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& gr
 
 Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets, SendGuard guard) {
   std::map<TopicPartition, Error> errors;
-  if (offsets.empty()) co_return errors;
   if (const auto found = placeholders_.find(group.id); found != placeholders_.end()) group.committer = found->second;
   const auto* api = group.type == GroupType::share ? "AlterShareGroupOffsets" : "OffsetCommit";
-  auto pending = to_coordinator<decltype(errors)>(group.id, api,
-                                                  [&](Broker& to) { return to.commit_offsets(group, offsets, guard); });
-  errors = co_await pending;
+  while (!offsets.empty()) {
+    const auto part = take_commit_part(group.id, offsets);
+    auto pending = to_coordinator<decltype(errors)>(group.id, api,
+                                                    [&](Broker& to) { return to.commit_offsets(group, part, guard); });
+    auto refused = co_await pending;
+    errors.merge(refused);
+  }
   for (auto& entry : errors) entry.second = cluster_.explain(entry.second, {api, "Read", entry.first.topic});
   co_return errors;
 }

@@ -8,19 +8,21 @@ namespace {
 using namespace std::chrono_literals;
 
 // The stamps that differ from the group's commits, or all of them for a renewal.
-kafka::GroupOffsets next_commits(const Reading& reading, const Release& release, const std::string& name,
-                                 bool is_renewal) {
+NextCommits next_commits(const Reading& reading, const Release& release, const std::string& name, bool is_renewal) {
   const auto& group = reading.groups.at(name);
-  kafka::GroupOffsets commits;
+  NextCommits commits;
   for (const auto& source : group.topics) {
     const auto& topic = reading.topics.at(source);
     if (!topic.error.empty()) continue;
     const auto partitions = group_partitions(group, source, topic);
     const auto stamps = decide(topic, partitions, release.offsets(name, source, topic));
-    for (std::size_t index = 0; index < stamps.size(); ++index)
-      if (const auto& stamp = stamps[index];
-          is_renewal || partitions[index].commit != stamp.offset || partitions[index].followed != stamp.followed)
-        commits.try_emplace({topic.destination, static_cast<std::int32_t>(index)}, commit_of(stamp));
+    for (std::size_t index = 0; index < stamps.size(); ++index) {
+      const auto& stamp = stamps[index];
+      const auto& present = partitions[index];
+      if (!is_renewal && present.commit == stamp.offset && present.followed == stamp.followed) continue;
+      auto& some = prevents_skipping(topic.partitions[index], present, stamp) ? commits.urgent : commits.others;
+      some.try_emplace({topic.destination, static_cast<std::int32_t>(index)}, commit_of(stamp));
+    }
   }
   return commits;
 }
@@ -47,7 +49,7 @@ void Follower::start_commits(const Reading& reading) {
     const auto renewed = renewed_at_.find(name);
     const bool is_renewal = renewed == renewed_at_.end() || renewed->second + 1h <= reading.began_at;
     auto offsets = next_commits(reading, watch_.release(), name, is_renewal);
-    if (offsets.empty())
+    if (offsets.urgent.empty() && offsets.others.empty())
       watch_.note_refusal(name, "");
     else
       commits_.start("group " + log::printable(name),
@@ -56,12 +58,14 @@ void Follower::start_commits(const Reading& reading) {
   commits_.sweep();
 }
 
-Async<> Follower::commit(std::string group, kafka::GroupOffsets offsets, Scheduler::Time read_at, bool is_renewal) {
+Async<> Follower::commit(std::string group, NextCommits offsets, Scheduler::Time read_at, bool is_renewal) {
   // The application may have failed over since an older round, and have commits of its own.
   const kafka::SendGuard is_fresh = [this, read_at] { return clusters_.scheduler.now() < read_at + 10s; };
   const kafka::Group committer{group};
   try {
-    const auto refused = co_await clusters_.destination.commit_offsets(committer, std::move(offsets), is_fresh);
+    auto refused = co_await clusters_.destination.commit_offsets(committer, std::move(offsets.urgent), is_fresh);
+    auto also_refused = co_await clusters_.destination.commit_offsets(committer, std::move(offsets.others), is_fresh);
+    refused.merge(also_refused);
     if (!refused.empty()) throw kafka::Error(refused.begin()->second);
     watch_.note_refusal(group, "");
     if (is_renewal) renewed_at_[group] = read_at;

@@ -4,6 +4,11 @@
 
 namespace proxy::following {
 
+// A group's stamps of one round. They can take many requests, of which only the first may arrive.
+struct NextCommits {
+  kafka::GroupOffsets urgent, others;  // see prevents_skipping()
+};
+
 // Keeps the offsets of the selected groups at the destination. Every instance does that for all partitions, and only
 // from what the clusters have stored, so a restart or a handover needs nothing.
 class Follower {
@@ -16,7 +21,7 @@ class Follower {
  private:
   Async<> run();
   void start_commits(const Reading& reading);
-  Async<> commit(std::string group, kafka::GroupOffsets offsets, Scheduler::Time read_at, bool is_renewal);
+  Async<> commit(std::string group, NextCommits offsets, Scheduler::Time read_at, bool is_renewal);
   void publish();
 
   MergeClusters& clusters_;

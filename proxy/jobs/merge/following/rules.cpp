@@ -101,6 +101,10 @@ std::vector<Stamp> decide(const TopicFacts& topic, std::span<const GroupPartitio
   return stamps;
 }
 
+bool prevents_skipping(const PartitionFacts& facts, const GroupPartition& group, const Stamp& stamp) {
+  return !group.commit || *group.commit < facts.log_start || *group.commit > stamp.offset;
+}
+
 Cause judge(const TopicFacts& topic, std::span<const GroupPartition> group, const SourceOffsets& noted) {
   auto cause = Cause::none;
   for (std::size_t index = 0; index < group.size(); ++index)

@@ -30,6 +30,9 @@ bool has_foreign_commit(const TopicFacts& topic, std::span<const GroupPartition>
 std::vector<Stamp> decide(const TopicFacts& topic, std::span<const GroupPartition> group,
                           const SourceOffsets& released);
 
+// Whether the group can skip records until it has this stamp. Without any other stamp it only reads records again.
+bool prevents_skipping(const PartitionFacts& facts, const GroupPartition& group, const Stamp& stamp);
+
 // Why a group is behind. A later cause outweighs an earlier one.
 enum class Cause : std::uint8_t {
   none,

@@ -488,6 +488,37 @@ TEST_CASE("stamps are renewed each hour, and nothing is committed while the sour
   CHECK(pair.behind_seconds() > 3000);
 }
 
+TEST_CASE("stamps that exceed a batch of the offsets topic are committed in parts, and rewinds first") {
+  Following pair;
+  const std::string group(20'000, 'g');  // every record has the name, so few partitions fill a batch
+  constexpr std::int32_t count = 60;
+  const TopicPartition last{"orders", count - 1};
+  pair.options().groups = {"g+"};
+  pair.a.add_partitions("orders", count);
+  for (std::int32_t index = 1; index < count; ++index) pair.fill(pair.a, {"orders", index}, 10);
+  const auto read_all_to = [&](std::int64_t offset) {
+    for (std::int32_t index = 0; index < count; ++index) pair.a.commit(group, {"orders", index}, offset);
+  };
+  const auto count_at = [&](std::int64_t offset) {
+    return std::ranges::count(pair.b.commits(group), offset, [](const auto& entry) { return entry.second.offset; });
+  };
+  read_all_to(5);
+  pair.start_merge();
+  pair.settle();
+  REQUIRE(count_at(5) == count);
+
+  read_all_to(8);
+  pair.a.commit(group, last, 2);
+  for (int step = 0; step < 15'000 && count_at(5) == count; ++step) pair.run_for(1ms);
+  CHECK(pair.b.committed(group, last) == 2);
+  pair.settle();
+  CHECK(count_at(8) == count - 1);
+  read_all_to(10);
+  pair.mirror.reset();
+  REQUIRE(pair.move({{"g+"}}));
+  CHECK(count_at(10) == count);
+}
+
 TEST_CASE("a round that has taken ten seconds commits nothing") {
   Following pair;
   REQUIRE(pair.read_to(4) == 4);
