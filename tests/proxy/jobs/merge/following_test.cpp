@@ -205,6 +205,27 @@ TEST_CASE("a commit stays before a batch that is stored twice") {
   CHECK(pair.merge_status().findings.has(proxy::merge_found::group_behind));
 }
 
+TEST_CASE("a commit stays before joined batches that were compacted between a kill and the takeover") {
+  Following pair;
+  pair.options().batches = config::Batches::join;
+  REQUIRE(pair.read_to(10) == 10);
+  for (const auto* key : {"x", "twice", "y", "twice", "z"})
+    REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), key, "v"}}));
+  while (pair.b.log_end(orders) < 15) pair.run_for(1ms);
+  pair.mirror.reset();
+  REQUIRE(pair.a.committed(pair.group(), orders) == 10);
+  pair.a.alter_config("orders",
+                      {{{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}}});
+  pair.run_for(1s);
+  pair.fill(pair.a, orders, 1);
+  REQUIRE(pair.run_until([&] { return pair.a.read(orders).size() == 15; }));
+  CHECK(pair.write_and_read(10) == 10);
+  CHECK(pair.mirror->status().total.doubts == 0);
+  CHECK(pair.verdict() == is_behind);
+  REQUIRE(pair.follow_remedy());
+  CHECK(pair.write_and_read(10) == 36);
+}
+
 TEST_CASE("the commits stay when the source topic is recreated") {
   Following pair;
   REQUIRE(pair.read_to(6) == 6);
