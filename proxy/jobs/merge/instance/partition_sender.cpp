@@ -192,10 +192,8 @@ Async<std::size_t> PartitionSender::send(std::span<const Write> run, LogView des
       if (!error.is_retriable() || error.code() == Code::corrupt_message) {
         // The records before a refused one still have to arrive, and the message has to name its batch.
         if (is_about_records(error) && state_.batches->isolate(last)) throw RetriableError(error.what());
-        throw BlockedError(fmt::format("the batch at offset {}: {}{}{}", last.from, error.what(), remedy_for(error),
-                                       is_too_large(error) && !state_.clusters.config.origin_header.empty()
-                                           ? ", which needs room for the origin header"
-                                           : ""));
+        throw BlockedError(fmt::format("the batch at offset {}: {}{}", last.from, error.what(),
+                                       remedy_for(error, state_.route, last.batch.size())));
       }
       if (error.code() != Code::not_enough_replicas) throw;
       if (state_.progress.failing_for() > 1s) {

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/kafka/client/error.hpp"
 
 // The errors with which the destination refuses a merged batch.
@@ -13,17 +14,7 @@ inline bool is_about_records(const kafka::Error& error) {
          error.code() == kafka::Code::corrupt_message;
 }
 
-// What the operator can do, as a sentence to append to the error.
-inline const char* remedy_for(const kafka::Error& refusal) {
-  if (is_too_large(refusal)) return ". Raise max.message.bytes or segment.bytes of the topic there";
-  switch (refusal.code()) {
-    case kafka::Code::invalid_timestamp:
-      return ". Raise message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic there";
-    case kafka::Code::invalid_record:
-      return ". A compacted topic refuses records without a key; for other causes see the proxy's log";
-    case kafka::Code::corrupt_message: return ". Check the source's log with kafka-dump-log.sh";
-    default: return "";
-  }
-}
+// What the operator can do about a refused batch of `size` bytes, as sentences to append to the error.
+std::string remedy_for(const kafka::Error& refusal, const MergeRoute& route, std::size_t size);
 
 }  // namespace proxy

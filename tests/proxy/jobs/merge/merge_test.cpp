@@ -364,7 +364,8 @@ TEST_CASE("what the destination refuses fails a merge, until the remedy is appli
   };
   SECTION("a large record") {
     pair.fill(pair.a, orders, 1, {}, 5000);
-    follow("Raise max.message.bytes", "max.message.bytes", "3000", "9000");
+    follow("It takes 5072 bytes. Raise max.message.bytes of the topic there, which is 3000", "max.message.bytes",
+           "3000", "9000");
   }
   SECTION("an old record") {
     pair.run_for(1min);
