@@ -22,7 +22,12 @@ std::string remedy_for(const kafka::Error& refusal, const MergeRoute& route, std
     case kafka::Code::invalid_timestamp:
       return ". Raise message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic there";
     case kafka::Code::invalid_record:
-      return ". A compacted topic refuses records without a key; for other causes see the proxy's log";
+      // With the policy alone, retention would delete the old records that compaction has kept.
+      return fmt::format(
+          ". A compacted topic refuses records without a key. Set cleanup.policy=delete, retention.ms=-1 and "
+          "retention.bytes=-1 of the topic there in one change, and restore them when the batch is merged. Compaction "
+          "then removes that record{}",
+          route.clusters.destination.cluster().is_listener() ? ". For other causes, see the proxy's log" : "");
     case kafka::Code::corrupt_message: return ". Check the source's log with kafka-dump-log.sh";
     default: return "";
   }

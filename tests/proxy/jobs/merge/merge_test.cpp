@@ -382,6 +382,26 @@ TEST_CASE("what the destination refuses fails a merge, until the remedy is appli
   CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
 }
 
+TEST_CASE("a record without a key from before its topic became compacted is merged after the printed remedy") {
+  Merging pair({.cleaner_interval = 1h});
+  pair.forth.maps_ids = true;
+  pair.create_orders();
+  REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), std::nullopt, "v"}}));
+  pair.a.alter_config("orders", {{{"cleanup.policy", "compact"}}});
+  pair.start_merge();
+  pair.run_for(1min);
+  REQUIRE(pair.findings() == Codes{"blocked"});
+  CHECK_THAT(pair.mirror->status().findings.at(0).text(),
+             mentions("Set cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1") && !mentions("proxy"));
+  pair.b.alter_config("orders", {{{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}}});
+  CHECK(pair.has_merged());
+  pair.b.alter_config("orders", {{{"cleanup.policy", "compact"}}});
+  pair.fill(pair.a, orders, 10);
+  pair.run_for(1min);
+  CHECK(pair.status_codes().empty());
+  CHECK(pair.b.log_end(orders) == 21);
+}
+
 TEST_CASE("a merge does not copy a topic into itself, or succeed without a topic") {
   Merging pair;
   pair.create_orders();
