@@ -35,10 +35,16 @@ std::string lag_row(const std::string& name, const auto&... cells) {
          fmt::format("{:<28} {:<8} {:>10} {:>10} {:>8} {:>7}\n", fits ? name : "", cells...);
 }
 
+std::string partitions_text(const inspect::MergedTopicStatus& topic) {
+  const auto measured = topic.partitions.size();
+  return topic.unmeasured == 0 ? std::to_string(measured)
+                               : fmt::format("{} of {}", measured, measured + topic.unmeasured);
+}
+
 boost::json::object lag_json(const inspect::MergedTopicStatus& topic) {
   boost::json::array partitions;
   for (const auto& one : topic.partitions)
-    partitions.push_back({{"partition", partitions.size()},
+    partitions.push_back({{"partition", one.partition},
                           {"position", or_null(one.position)},
                           {"source_end", one.source_end},
                           {"lag_offsets", one.offsets},
@@ -66,7 +72,7 @@ std::string group_rows(const std::vector<FollowingGroup>& groups) {
 std::string status_text(const inspect::MergeStatus& status) {
   auto text = lag_row("topic", "state", "partitions", "lag", "behind", "doubts");
   for (const auto& topic : status.topics)
-    text += lag_row(topic.name, topic.is_being_merged ? "running" : "stopped", topic.partitions.size(),
+    text += lag_row(topic.name, topic.is_being_merged ? "running" : "stopped", partitions_text(topic),
                     count_text(static_cast<std::uint64_t>(topic.lag()), 10), age_text(topic.behind_ms(), "?"),
                     topic.doubts());
   text += group_rows(status.groups);

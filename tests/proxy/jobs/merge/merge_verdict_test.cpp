@@ -58,6 +58,23 @@ TEST_CASE("an instance that does not reach the destination is a problem, until i
   CHECK(problem_metric(pair) == 0);
 }
 
+TEST_CASE("status names a partition without a leader, and shows the others") {
+  Merging pair;
+  pair.create_orders({}, 3);
+  pair.fill(pair.a, {"orders", 2}, 7);
+  pair.start_merge();
+  pair.run_for(10s);
+  auto& cluster = GENERATE(true, false) ? pair.a : pair.b;
+  const TopicPartition lost{"orders", 1};
+  cluster.stop_broker(cluster.leader(lost));
+  REQUIRE(cluster.leader(lost) == -1);
+  const auto answer = ask(pair, Question::status, {pair.forth});
+  CHECK(answer.exit_code == 1);
+  CHECK_THAT(answer.output, mentions("running      2 of 3") && mentions("orders: partition 1: "));
+  CHECK_THAT(ask(pair, Question::status, {pair.forth}, as_json()).output,
+             mentions(R"({"partition":2,"position":7,)") && !mentions(R"("partition":1,)"));
+}
+
 TEST_CASE("status notices the stall of an instance that does not commit it, as one of release 0.5") {
   Merging pair;
   pair.create_orders();

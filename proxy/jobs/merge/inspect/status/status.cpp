@@ -19,10 +19,15 @@ struct PartitionReport {
 
 Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
                                 verification::ReadBudget& budget, Obstacles& obstacles) {
+  if (!partition.failure.empty()) throw std::runtime_error(partition.failure);
   PartitionReport state;
   auto& lag = state.lag;
   const auto next = std::max(partition.position().value_or(partition.first_offset), partition.log_start);
-  lag = {partition.position(), partition.end, std::max<std::int64_t>(partition.end - next, 0), std::nullopt,
+  lag = {partition.from.partition,
+         partition.position(),
+         partition.end,
+         std::max<std::int64_t>(partition.end - next, 0),
+         std::nullopt,
          partition.details() ? partition.details()->doubts : 0};
 
   const verification::Log log{clusters.source, partition.from, "source", partition.settings->is_source_compacted};
@@ -129,7 +134,7 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
   for (const auto& entry : topics.topics())
     if (!entry.second.delay.empty()) status.add_failure(entry.first, entry.second.delay);
   const auto& selection = *topics.selection();
-  const auto partitions = co_await survey(*clusters, selection, status, NewTopics::awaited);
+  const auto partitions = co_await survey_partitions(*clusters, selection, status, NewTopics::awaited);
   verification::ReadBudget budget(clusters->scheduler);
   Obstacles obstacles(*clusters);
   const verification::JobPool<PartitionReport> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
@@ -137,25 +142,28 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
         [&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget, obstacles); });
   });
   std::map<TopicPartition, std::int64_t> overdue;
-  std::set<std::string> unmeasured;
+  std::map<std::string, std::map<std::int32_t, std::string>> failures;
   for (std::size_t index = 0; index < partitions.size(); ++index) {
     const auto& partition = partitions[index];
     PartitionReport state;
     try {
       state = co_await states.result(index);
     } catch (const std::runtime_error& error) {
-      status.add_failure(partition.from.topic, error.what());
-      unmeasured.insert(partition.from.topic);
+      failures[partition.from.topic][partition.from.partition] = error.what();
+      continue;
     }
-    if (partition.from.partition == 0)
+    if (status.topics.empty() || status.topics.back().name != partition.from.topic)
       status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
     status.topics.back().partitions.push_back(state.lag);
     if (partition.is_being_merged && state.lag.behind_ms > std::chrono::milliseconds(stall_limit).count())
       overdue[partition.from] = state.lag.position.value_or(-1);
     for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));
   }
-  std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return unmeasured.contains(topic.name); });
-  for (const auto& topic : status.topics) judge_topic(topic, status.findings);
+  for (const auto& entry : failures) status.add_failures(entry.first, entry.second);
+  for (auto& topic : status.topics) {
+    topic.unmeasured = failures[topic.name].size();
+    judge_topic(topic, status.findings);
+  }
   bool is_advancing = true;
   for (const auto& problem : status.findings.all())
     if (problem.severity != Severity::warning)

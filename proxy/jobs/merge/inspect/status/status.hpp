@@ -5,6 +5,7 @@
 namespace proxy::inspect {
 
 struct PartitionLag {
+  std::int32_t partition = 0;
   std::optional<std::int64_t> position;  // nothing: it has not begun
   std::int64_t source_end = 0;
   std::int64_t offsets = 0;
@@ -15,7 +16,8 @@ struct PartitionLag {
 struct MergedTopicStatus {
   std::string name, destination;
   bool is_being_merged = false;
-  std::vector<PartitionLag> partitions = {};
+  std::vector<PartitionLag> partitions = {};  // those that could be measured
+  std::size_t unmeasured = 0;
 
   std::int64_t lag() const;
   std::optional<std::int64_t> behind_ms() const;  // of the partition that is furthest behind

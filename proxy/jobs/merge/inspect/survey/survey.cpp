@@ -54,6 +54,17 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
   co_return partition;
 }
 
+Async<> try_to_measure(MergeClusters& clusters, SurveyedPartition& partition) {
+  auto pending = clusters.source.retry(
+      [&clusters, &partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); });
+  try {
+    auto measured = co_await pending;
+    partition = std::move(measured);
+  } catch (const std::runtime_error& error) {
+    partition.failure = error.what();
+  }
+}
+
 // The coroutines of one measurement take over 20 KB, so not all partitions are measured at once.
 constexpr std::size_t measurements_max = 2000;
 
@@ -62,13 +73,10 @@ Async<> measure_all(MergeClusters& clusters, std::span<SurveyedPartition> partit
   while (!partitions.empty()) {
     const auto some = partitions.first(std::min(partitions.size(), turns.capacity()));
     const auto turn = co_await turns.acquire(some.size());
-    std::vector<Async<SurveyedPartition>> pending;
+    std::vector<Async<>> pending;
     pending.reserve(some.size());
-    for (const auto& partition : some)
-      pending.push_back(clusters.source.retry(
-          [&clusters, &partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); }));
-    auto measured = co_await gather(std::move(pending));
-    std::ranges::move(measured, some.begin());
+    for (auto& partition : some) pending.push_back(try_to_measure(clusters, partition));
+    for (auto& one : pending) co_await one;
     partitions = partitions.subspan(some.size());
   }
 }
@@ -156,8 +164,8 @@ Async<std::unique_ptr<MergeClusters>> open_clusters(const config::Merge& config,
   co_return std::make_unique<MergeClusters>(config, source, destination, nullptr, no_lease);
 }
 
-Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
-                                             NewTopics new_topics) {
+Async<std::vector<SurveyedPartition>> survey_partitions(MergeClusters& clusters, const Selection& selection,
+                                                        TopicList& list, NewTopics new_topics) {
   Semaphore turns(clusters.scheduler, measurements_max);
   std::map<std::string, Async<std::vector<SurveyedPartition>>> pending;
   for (const auto& topic : selection.topics)
@@ -173,6 +181,17 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
       list.add_failure(entry.first, error.what());
     }
   }
+  co_return all;
+}
+
+Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
+                                             NewTopics new_topics) {
+  auto all = co_await survey_partitions(clusters, selection, list, new_topics);
+  std::map<std::string, std::map<std::int32_t, std::string>> failures;
+  for (const auto& one : all)
+    if (!one.failure.empty()) failures[one.from.topic][one.from.partition] = one.failure;
+  for (const auto& entry : failures) list.add_failures(entry.first, entry.second);
+  std::erase_if(all, [&](const SurveyedPartition& one) { return failures.contains(one.from.topic); });
   co_return all;
 }
 

@@ -15,6 +15,7 @@ struct SurveyedPartition {
   std::int64_t aged_to = 0;  // the records before it are older than the destination's retention.ms
   PositionChoice choice = {};
   std::int64_t kept_to = INT64_MAX;  // from there on, an unclean election has lost its records at either cluster
+  std::string failure = {};          // why it could not be measured
 
   MergeRoute route(MergeClusters& clusters) const { return {clusters, from, to, *settings}; }
   // Where its next owner would go on.
@@ -45,8 +46,11 @@ inline constexpr std::chrono::seconds patience{10};
 // A running merge takes up a new topic or partition only with its next listing.
 enum class NewTopics { as_they_are, awaited };
 
-// In the order of topics and partitions. Every selected topic is entered in `list`, and one without partitions in the
-// result is either left out or has a failure there.
+// In the order of topics and partitions, also those with a `failure`. Every selected topic is entered in `list`, and
+// one without partitions in the result is either left out or has a failure there.
+Async<std::vector<SurveyedPartition>> survey_partitions(MergeClusters& clusters, const Selection& selection,
+                                                        TopicList& list, NewTopics new_topics);
+// The same for a command that needs whole topics: a partition's failure becomes that of its topic.
 Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
                                              NewTopics new_topics);
 

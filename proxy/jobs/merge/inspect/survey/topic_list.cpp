@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/inspect/survey/topic_list.hpp"
 
+#include <fmt/format.h>
+
 #include "proxy/jobs/merge/model/verdict.hpp"
 
 namespace proxy::inspect {
@@ -10,6 +12,14 @@ void TopicList::add_failure(const std::string& topic, const std::string& reason)
   };
   if (std::ranges::none_of(findings.all(), is_its))
     findings.add(merge_found::not_checked, Severity::failure, {topic}, reason);
+}
+
+void TopicList::add_failures(const std::string& topic, const std::map<std::int32_t, std::string>& reasons) {
+  if (reasons.empty()) return;
+  std::set<std::string> numbers;
+  for (const auto& entry : reasons) numbers.insert(std::to_string(entry.first));
+  add_failure(topic, fmt::format("partition{} {}: {}", numbers.size() == 1 ? "" : "s", list_of(numbers),
+                                 reasons.begin()->second));
 }
 
 Async<> complete_list(MergeClusters& clusters, UnlistedTopics& unlisted, Selection selection, TopicList& list) {

@@ -11,6 +11,8 @@ struct TopicList {
   Findings findings = {};
 
   void add_failure(const std::string& topic, const std::string& reason);
+  // For partitions of one topic. The finding names them all, and has the first one's reason.
+  void add_failures(const std::string& topic, const std::map<std::int32_t, std::string>& reasons);
   bool has_objection() const { return findings.has(Severity::problem) || findings.has(Severity::failure); }
 };
 
