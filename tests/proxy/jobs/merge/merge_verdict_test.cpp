@@ -75,6 +75,20 @@ TEST_CASE("status names a partition without a leader, and shows the others") {
              mentions(R"({"partition":2,"position":7,)") && !mentions(R"("partition":1,)"));
 }
 
+TEST_CASE("status names the ACL that denies an instance all writes") {
+  Merging pair({}, secured);
+  pair.create_orders();
+  pair.start_merge();
+  pair.run_for(10s);
+  pair.b.add_acl(deny(mirror_user, Operation::write, "*"));
+  pair.run_for(1s);
+  pair.fill(pair.a, orders, 10);
+  pair.run_for(2min);
+  const auto problems = pair.merge_status().findings.with(proxy::Severity::problem);
+  REQUIRE(codes_of(problems) == Codes{"stalled"});
+  CHECK_THAT(problems.at(0).text(), mentions("--operation Write --topic orders") && !mentions("reach both"));
+}
+
 TEST_CASE("status notices the stall of an instance that does not commit it, as one of release 0.5") {
   Merging pair;
   pair.create_orders();

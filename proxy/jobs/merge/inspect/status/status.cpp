@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/checks/permissions.hpp"
 #include "proxy/jobs/copy/reading/log_scanner.hpp"
 #include "proxy/jobs/merge/inspect/earlier_copies/obstacles.hpp"
 #include "proxy/jobs/merge/inspect/status/group_status.hpp"
@@ -16,6 +17,18 @@ struct PartitionReport {
   PartitionLag lag;
   std::vector<Finding> findings;
 };
+
+// An instance that may write nothing at the destination cannot store its finding there either.
+Async<Finding> explain_stall(kafka::Client& destination, std::string topic) {
+  auto finding = stall();
+  const auto permissions = co_await destination.topic_permissions(topic);
+  if (permissions.lacks(kafka::Permission::write))
+    finding.remedy = fmt::format(
+        "The instances' logs have the cause. If they log in like this command, the ACLs deny them Write on {} at the "
+        "destination. Remove any DENY, and grant it: {}",
+        topic, destination.cluster().grant_advice({{"Write"}, {preflight::topic_resource(topic)}}));
+  co_return finding;
+}
 
 Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
                                 verification::ReadBudget& budget, Obstacles& obstacles) {
@@ -60,8 +73,10 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
       if (is_problem && until > 0 && !partition.is_committed()) state.findings.back().remedy = "Let the merge go on";
       is_explained = is_explained || (is_problem && until == 0);
     }
-  if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled)
-    state.findings.push_back(stall());
+  if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled) {
+    auto finding = co_await explain_stall(clusters.destination, partition.to.topic);
+    state.findings.push_back(std::move(finding));
+  }
   // The stored findings trail the commits by seconds.
   if (lag.offsets == 0)
     std::erase_if(state.findings, [](const Finding& one) {
@@ -172,7 +187,7 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
       });
   if (!overdue.empty()) is_advancing = co_await makes_progress(*clusters, overdue);
   if (!is_advancing) {
-    auto finding = stall();
+    auto finding = co_await explain_stall(destination, clusters->destination_of(overdue.begin()->first.topic));
     for (const auto& entry : overdue) finding.subjects.insert(entry.first.topic);
     status.findings.add(std::move(finding));
   }
