@@ -21,6 +21,7 @@ const UnreadKind& kind_of_unread(std::string_view key) {
   static const UnreadKind unknown{"It is unknown, or has no effect on what is copied.", {}};
   static const UnreadKind kinds[] = {
       {"Batches keep the codec that they have at the source.", {"compression.type"}, Outcome::lost},
+      {"All reads go to leaders, which can cost traffic between zones.", {"client.rack", "spec.rack"}, Outcome::lost},
       {"MirrorMaker's consumer does not read it under this name.", {"auto.offset.reset", "isolation.level"}},
       {"mirrorpid has its own rules for the topic settings that it copies.",
        {"config.properties.", "use.defaults.from"}},

@@ -367,6 +367,18 @@ class ClientIds(CommandCase):
         self.assertEqual(self.warnings("mirrorpid"), {"listener": "mirrorpid-merge"})
 
 
+class ClientRack(CommandCase):
+    def test_check_says_that_all_reads_go_to_leaders(self):
+        file = self.directory / "client.properties"
+        file.write_text("client.rack=zone-1\n")
+        source, destination = ({"bootstrap_servers": [f"127.0.0.1:{ports.free_ports()}"]} for _ in range(2))
+        merge = {"name": "eu", "source": source | {"client_file": str(file)}, "topics": ["orders"]}
+        path = self.write(json.dumps({"version": 1, "destination": destination, "merges": [merge]}))
+        code, _, err = run("check", "--config", path)
+        self.assertEqual(code, 0, err)
+        self.assertRegex(err, r"source\.client: client\.rack .* All reads go to leaders.* traffic between zones")
+
+
 class SwitchAccept(CommandCase):
     def complaint(self, value):
         """A value that passes gets as far as the missing file."""

@@ -33,7 +33,16 @@ void lend_registry_properties(const config::Cluster& destination, config::Cluste
   }
 }
 
-void warn_of_client_id(const config::Cluster& cluster, std::string_view id, Judged& judged) {
+constexpr const char* rack_warning =
+    "client.rack does not apply to copied records. All reads go to leaders, which can cost traffic between zones";
+
+bool names_rack(const config::Cluster& cluster) {
+  return std::ranges::any_of(cluster.client,
+                             [](const auto& one) { return one.first == "client.rack" && !one.second.empty(); });
+}
+
+void warn_of_unused_properties(const config::Cluster& cluster, std::string_view id, Judged& judged) {
+  if (names_rack(cluster)) judged.warnings.push_back(fmt::format("{}: {}", cluster.client_key, rack_warning));
   for (const auto& [name, value] : cluster.client)
     if (name == "client.id" && value != id)
       judged.warnings.push_back(
@@ -42,13 +51,13 @@ void warn_of_client_id(const config::Cluster& cluster, std::string_view id, Judg
                       cluster.client_key, id));
 }
 
-void warn_of_client_ids(const config::Config& config, Judged& judged) {
+void warn_of_unused_properties(const config::Config& config, Judged& judged) {
   const auto copies = copies_of(config);
-  for (const auto* copy : copies) warn_of_client_id(copy->source, own_client_id, judged);
+  for (const auto* copy : copies) warn_of_unused_properties(copy->source, own_client_id, judged);
   for (const auto& merge : config.merges)
-    if (merge.listener) warn_of_client_id(*merge.listener, listener_client_id, judged);
+    if (merge.listener) warn_of_unused_properties(*merge.listener, listener_client_id, judged);
   if (!copies.empty() || config.switching)
-    for (const auto* cluster : config::clusters_of(config)) warn_of_client_id(*cluster, own_client_id, judged);
+    for (const auto* cluster : config::clusters_of(config)) warn_of_unused_properties(*cluster, own_client_id, judged);
 }
 
 void apply_client_files(config::Config& config, Judged& judged) {
@@ -87,7 +96,7 @@ Judged judge_configuration(const std::string& path) {
   for (const auto& warning : loaded.warnings) judged.warnings.push_back(to_string(warning));
   for (const auto& problem : loaded.problems) judged.problems.push_back(to_string(problem));
   apply_client_files(loaded.config, judged);
-  warn_of_client_ids(loaded.config, judged);
+  warn_of_unused_properties(loaded.config, judged);
   // Judged all the same: who mends a file wants to know everything at once.
   for (auto& problem : Server::check(loaded.config)) judged.problems.push_back(std::move(problem));
   const auto check_copy = [&](const config::Copy& copy, const config::Cluster& destination) {
@@ -132,6 +141,7 @@ Result<> use_client_file(const std::string& path, config::Cluster& cluster) {
   cluster.client_file = path;
   const auto report = apply_client_file(cluster);
   for (const auto& note : report.notes) std::fprintf(stderr, "note: %s\n", note.c_str());
+  if (names_rack(cluster)) std::fprintf(stderr, "note: %s\n", rack_warning);
   if (!report.problems.empty()) return failure("{}", fmt::join(report.problems, "; "));
   return {};
 }

@@ -92,6 +92,7 @@ TEST_CASE("what mirrorpid cannot turn off or imitate is lost") {
                                                                       {"sync.topic.configs.interval.seconds", "-1"},
                                                                       {"refresh.topics.enabled", "false"},
                                                                       {"b.producer.compression.type", "zstd"},
+                                                                      {"a.consumer.client.rack", "zone-1"},
                                                                       {"b.producer.interceptor.classes", "Tracing"},
                                                                       {"sync.topic.acls.enabled", "true"}}));
   const auto converted = dedicated(key + "=" + value);
