@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::size_t yaml_documents_max = 10'000;
 constexpr std::size_t yaml_depth_max = 500;  // nodes are destroyed recursively
+constexpr std::string_view no_break_space = "\xc2\xa0";
 
 // Makes nodes of the parser's events. Errors leave as the parser's own exception, from inside it.
 class Builder final : public YAML::EventHandler {
@@ -57,6 +58,7 @@ class Builder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     expect_closing_quote(mark);
+    expect_ordinary_indentation(mark);
     auto node = make(YamlNode::Kind::text, mark, anchor);
     node->text = value;
     node->has_local_tag = tag.size() > 1 && tag.starts_with('!');
@@ -129,6 +131,14 @@ class Builder final : public YAML::EventHandler {
     if (!skip_quoted(yaml_, start)) throw YAML::ParserException(mark, "a quote that is never closed");
   }
 
+  // YAML takes no-break spaces for the beginning of a key, and the file then has errors that seem to have no cause.
+  void expect_ordinary_indentation(const YAML::Mark& mark) const {
+    const auto start = std::min(static_cast<std::size_t>(std::max(mark.pos, 0)), yaml_.size());
+    if (!yaml_.substr(start).starts_with(no_break_space)) return;
+    const auto before = yaml_.substr(0, start).find_last_not_of(' ');
+    if (before == std::string_view::npos || yaml_[before] == '\n') throw YAML::ParserException(mark, "bad indentation");
+  }
+
   std::string_view yaml_;
   const std::string& file_name_;
   bool allows_several_;
@@ -176,7 +186,7 @@ std::optional<Problem> find_stray_text(std::string_view yaml, const std::string&
     const char* advice = nullptr;
     if (is_indentation && rest.starts_with('\t')) advice = "a tab: indent with spaces";
     if (is_indentation && rest.starts_with("```")) advice = "a Markdown code fence: remove the line";
-    if (rest.starts_with("\xc2\xa0") && (is_indentation || yaml[i - 1] == ':' || yaml[i - 1] == '-'))
+    if (rest.starts_with(no_break_space) && (is_indentation || yaml[i - 1] == ':' || yaml[i - 1] == '-'))
       advice = "a no-break space: replace it with an ordinary space";
     if (rest.starts_with('\r') && !rest.starts_with("\r\n")) advice = "a CR line ending: save the file with LF or CRLF";
     if (advice != nullptr) return Problem{place_of(yaml, i, file_name), fmt::format("YAML syntax: {}", advice)};
@@ -191,7 +201,8 @@ std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& f
   const auto missing_quotes = find_missing_quotes(yaml.substr(0, searched_size_max));
   std::vector<Problem> problems;
   if (auto stray = find_stray_text(yaml, file_name)) problems.push_back(std::move(*stray));
-  const bool explained = !missing_quotes.empty() && missing_quotes.front().offset <= offset;
+  const bool explained = (!problems.empty() && problems.front().place == place) ||
+                         (!missing_quotes.empty() && missing_quotes.front().offset <= offset);
   // After a colon yaml-cpp cites the file, and what it cites may be secret.
   reason = reason.substr(0, reason.find(':'));
   const auto advice = problems.empty() ? quoting_advice(reason) : "";

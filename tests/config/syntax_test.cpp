@@ -85,6 +85,20 @@ TEST_CASE("text that editors and pasting leave behind is named") {
   CHECK(problems("a: 1\rb: 2: 3\r").at(0).starts_with("m.yaml:1:5: YAML syntax: a CR line ending"));
 }
 
+TEST_CASE("a file that is indented with no-break spaces gets one error, although it is valid YAML") {
+  CHECK(problems("version: 1\ndestination:\n\u00a0\u00a0bootstrap_servers: [a:1]\n\u00a0\u00a0cluster_id: A\n") ==
+        Lines{"m.yaml:3:1: YAML syntax: a no-break space: replace it with an ordinary space"});
+  CHECK(problems(with_more("# a\u00a0comment:\u00a0x\n")) == Lines{});
+}
+
+TEST_CASE("a value in typographic quotes gets a warning that shows the character") {
+  const auto loaded =
+      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [\u201corders\u201d]}\n"));
+  CHECK(lines(loaded.problems) == Lines{});
+  CHECK(lines(loaded.warnings) ==
+        Lines{"m.yaml:11:60: YAML keeps the typographic quote \u201c as a part of the value: write \" or '"});
+}
+
 TEST_CASE("a file is one document") {
   CHECK(problems(with_more("---\nlog: {}\n")) ==
         Lines{"m.yaml:10:1: YAML syntax: a second document; a configuration is one"});
