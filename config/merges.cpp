@@ -75,6 +75,13 @@ void refuse_shared_group(Reader& reader, const Merge& merge, const Copy& other) 
                     "'group' is also that of '" + other.name + "', which writes elsewhere: give each its own");
 }
 
+// Different patterns can select the same topic too, which only the clusters can tell.
+bool write_same_topic(const Merge& one, const Merge& other) {
+  if (one.into != other.into || one.listener || other.listener) return false;
+  if (!one.into.empty() && !TopicTemplate::parse(one.into)) return true;
+  return std::ranges::find_first_of(one.topics, other.topics) != one.topics.end();
+}
+
 void check_merge(Reader& reader, const Config& config, const Merge& merge) {
   if (!merge.listener && !config.state)
     reader.complain(
@@ -89,6 +96,9 @@ void check_merge(Reader& reader, const Config& config, const Merge& merge) {
         other.source.bootstrap_servers != merge.source.bootstrap_servers)
       reader.warn(merge.place, "'source_id' is also that of '" + other.name +
                                    "', which reads from other addresses: give each cluster its own");
+    if (&other != &merge && !merge.groups.empty() && write_same_topic(merge, other))
+      reader.warn(merge.place, "'groups' cannot follow into a topic that '" + other.name +
+                                   "' writes too: give each source its own, as 'into: SITE.{topic}' does");
     if (other.into != merge.into)
       refuse_shared_group(reader, merge, other);
     else if (&other < &merge && other.source.bootstrap_servers == merge.source.bootstrap_servers &&

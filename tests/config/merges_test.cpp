@@ -15,6 +15,21 @@ Loaded load_merge(const std::string& settings, const std::string& more = "") {
 
 }  // namespace
 
+TEST_CASE("groups get a warning if the file shows that their topic has two sources") {
+  const auto warnings = [](const std::string& settings, const std::string& other) {
+    const auto loaded =
+        load_merge(settings, "  - {name: us, source: {bootstrap_servers: [\"us.test:9092\"]}, " + other + "}\n");
+    REQUIRE(loaded.problems.empty());
+    return lines(loaded.warnings);
+  };
+  CHECK_THAT(warnings("groups: [billing], into: all", "topics: [web], into: all").at(0),
+             mentions("'groups' cannot follow into a topic that 'us' writes too"));
+  CHECK(warnings("groups: [billing]", "topics: [web, orders], groups: [billing]").size() == 2);
+  CHECK(warnings("groups: [billing]", "topics: [web], groups: [billing]").empty());
+  CHECK(warnings("groups: [billing], into: 'eu.{topic}'", "topics: [orders], into: 'us.{topic}'").empty());
+  CHECK(warnings("into: all", "topics: [orders], into: all").empty());
+}
+
 TEST_CASE("a merge needs its source's servers and its topics, and no listener") {
   const auto loaded = load_merge("into: all, partitions: 3, start: latest, region: 0x10, rate_max: 1MiB");
   REQUIRE(loaded.problems.empty());
