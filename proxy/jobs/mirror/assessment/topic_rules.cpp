@@ -363,9 +363,12 @@ class TopicRules {
   void assess_hold(const std::string& name, const PartitionFacts& partition) {
     if (!facts_.has_held_groups() || (facts_.list.contains(name_) && facts_.list.at(name_).gap)) return;
     if (partition.progress == Progress::in_transaction && !partition.has_long_transaction(facts_.timestamp)) return;
+    const bool is_failing = !partition.report.problem.empty() ||
+                            (facts_.list.contains(name_) && facts_.list.at(name_).state == ListEntry::State::refused);
     const auto* remedy = partition.progress == Progress::in_transaction
                              ? "The offsets follow when its open transaction has ended."
-                             : "Remove the cause, or exclude its topic.";
+                         : is_failing ? "Remove the cause, or exclude its topic."
+                                      : "Wait for the mirror. The offsets follow when it has copied that record.";
     if (partition.holding_ms)
       findings_.add(Kind::offsets_held, name,
                     fmt::format("its oldest record that is not copied has held back the groups' offsets for {} s",

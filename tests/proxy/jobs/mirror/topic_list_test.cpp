@@ -9,7 +9,7 @@ namespace {
 
 // The group `billing` reads `orders`, and writes to `output`.
 struct Listed : Pair {
-  Listed() : Pair({.transaction_timeout = 1h}) {
+  explicit Listed(const memory::Options& at_b = {}) : Pair({.transaction_timeout = 1h}, at_b) {
     create_orders();
     a.create_topic("output", 1, 1);
     process();
@@ -147,6 +147,27 @@ TEST_CASE_METHOD(Listed, "transactions under five minutes leave the standby Read
   process();
   run_for(330s);
   expect_status({"group_behind", "offsets_held", "open_transaction"});
+}
+
+TEST_CASE("a topic that holds back offsets is to be excluded only if the mirror has a problem with it") {
+  Listed pair(secured);
+  pair.start();
+  pair.a.create_topic("new", 1, 1);
+  REQUIRE(pair.has_copy(pair.a, pair.b, "new"));
+  const bool is_healthy = GENERATE(true, false);
+  if (is_healthy)
+    pair.mirror->faults->decide = [](const config::HostPort&, std::string_view api) {
+      return api == "Produce" ? memory::Fault::delay : memory::Fault::none;
+    };
+  else
+    pair.b.add_acl(deny(mirror_user, Operation::write, "new"));
+  pair.run_for(1s);
+  pair.fill(pair.a, {"new", 0}, 3000, {}, 2000);
+  pair.process();
+  const auto status = pair.status(pair.forth);
+  INFO(status.text);
+  CHECK(status.reasons.contains("offsets_held"));
+  CHECK((status.text.find("exclude") == std::string::npos) == is_healthy);
 }
 
 TEST_CASE_METHOD(Listed, "a transaction does not excuse a group that the mirror does not sync") {
