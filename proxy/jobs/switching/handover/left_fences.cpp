@@ -20,6 +20,16 @@ Async<kafka::Acls> acls_of(kafka::Client& client) {
   co_return kafka::Acls();
 }
 
+// Nothing for a topic that has been deleted since it was listed.
+Async<std::optional<kafka::TopicConfig>> config_unless_deleted(kafka::Client& client, std::string topic) {
+  try {
+    co_return co_await client.describe_config(topic);
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
+    co_return std::nullopt;
+  }
+}
+
 }  // namespace
 
 std::optional<cutover::Fence::Targets> noted_fence(const Journals& journals, const std::optional<Blob>& note) {
@@ -31,9 +41,9 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
   auto& client = cluster.site().client;
   co_await client.refresh_metadata();
   const auto topics = select_topics(cluster.site().mirror, client.metadata(), {}).topics;
-  std::vector<Async<kafka::TopicConfig>> pending;
+  std::vector<Async<std::optional<kafka::TopicConfig>>> pending;
   pending.reserve(topics.size());
-  for (const auto& topic : topics) pending.push_back(client.describe_config(topic.name));
+  for (const auto& topic : topics) pending.push_back(config_unless_deleted(client, topic.name));
   const auto configs = co_await gather(std::move(pending));
   const auto acls = co_await acls_of(client);
 
@@ -50,9 +60,11 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
 
   LeftFences fences;
   for (std::size_t i = 0; i < topics.size(); ++i) {
+    const auto& config = configs[i];
+    if (!config) continue;
     const auto& name = topics[i].name;
-    const auto owner = fence_owner_in(configs[i]);
-    const bool has_acl = acls.contains(fence_acls(name).front()), is_closed = has_acl || is_fenced(configs[i]);
+    const auto owner = fence_owner_in(*config);
+    const bool has_acl = acls.contains(fence_acls(name).front()), is_closed = has_acl || is_fenced(*config);
     const auto is_owner = [&](const std::string& id) { return fence_owner(id, name) == owner; };
     const bool has_own_mark = !attempt.id.empty() && std::ranges::any_of(clusters, is_owner);
     const bool is_own = has_own_mark ? !is_closed || noted.contains(name) || lacks_note
@@ -60,9 +72,9 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
     if (!is_own && is_closed && !owner.empty()) fences.promoted.insert(name);
     if (!is_own) continue;
     if (is_closed) fences.closed.insert(name);
-    if (is_fenced(configs[i]) && !noted[name]) fences.forgotten.insert(name);
+    if (is_fenced(*config) && !noted[name]) fences.forgotten.insert(name);
     fences.targets.push_back({name, topics[i].partitions, "", owner.empty() ? fence_owner(state.active, name) : owner,
-                              cutover::unfenced_state(configs[i], noted[name], !owner.empty(), has_acl)});
+                              cutover::unfenced_state(*config, noted[name], !owner.empty(), has_acl)});
   }
   co_return fences;
 }

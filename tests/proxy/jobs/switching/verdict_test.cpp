@@ -37,6 +37,25 @@ TEST_CASE("a group whose first offset is held fails switch status and a failover
   expect_clients_at(world, 1);
 }
 
+TEST_CASE("a topic that is deleted during switch status hides no finding") {
+  Deployment world;
+  world.a.create_topic("output", 1, 1);
+  world.a.create_topic("nightly", 1, 1);
+  world.a.produce_in_transaction("User:admin", "hung", {"output", 0}, {{world.clock.timestamp(), "k", "v"}});
+  world.a.commit("newcomer", {topic_name, 0}, 1);
+  world.run_for(20s);
+  const auto command = world.begin(SwitchVerb::status);
+  command->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    if (api == "DescribeConfigs" && world.a.has_topic("nightly")) world.a.delete_topic("nightly");
+    return memory::Fault::none;
+  };
+  const auto outcome = world.finish(*command);
+  INFO(outcome.text());
+  REQUIRE_FALSE(world.a.has_topic("nightly"));
+  CHECK(codes_of(outcome, proxy::Severity::problem).contains("group_behind"));
+  CHECK_THAT(outcome.text(), !mentions("cannot be checked"));
+}
+
 TEST_CASE("switch status lists an instance that has lost the active cluster") {
   Deployment world;
   world.instances[1]->cut_off({&world.a});
