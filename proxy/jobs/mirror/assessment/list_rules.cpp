@@ -29,8 +29,10 @@ void assess_listed(const Facts& facts, const std::string& name, const ListedTopi
   const bool is_promoted = topic.state == Listed::promoted || topic.state == Listed::outgrown;
   const auto remedy = !facts.uses_source() ? rewind_groups
                       : is_promoted        ? facts.remedy(Remedy::discard_trial)
-                                           : "Let the mirror copy it; in a chain, see `status` of the earlier mirrors "
-                                             "too. Exclude it from the mirror only if it has no output of a group.";
+                      : topic.has_diverged
+                          ? "Resolve its divergence. Exclude it from the mirror only if it has no output of a group."
+                          : "Let the mirror copy it; in a chain, see `status` of the earlier mirrors "
+                            "too. Exclude it from the mirror only if it has no output of a group.";
   if (topic.gap == Gap::overtaken && !(facts.uses_source() && topic.state == Listed::outgrown))
     findings.add(Kind::overtaken, name,
                  "group offsets have overtaken its records, so at the destination a group can skip input whose "

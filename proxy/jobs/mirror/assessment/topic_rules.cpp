@@ -276,7 +276,7 @@ class TopicRules {
                                     copy.metadata.partitions());
     if (copy.metadata.partitions() > source.metadata.partitions())
       add(Kind::more_partitions, counts, Remedy::resolve_divergence);
-    else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions())
+    else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions() && !topic_.has_divergence())
       add(Kind::fewer_partitions, counts, Remedy::start_mirror);
 
     const std::int64_t wanted = replication_factor_of(with_all_replicas(source.metadata, source.record));
@@ -330,9 +330,11 @@ class TopicRules {
     if (partition.lost_offset)
       findings_.add(Kind::records_deleted, name, "the copy has lost records at its start that the source still has",
                     "`mirrorpid verify` gives the offsets. " + recopy_advice(settings_of(topic_)) + ".");
-    assess_hold(name, partition);
     if (record_ && !partition.lag()) add(Kind::unknown_lag, "the lag is unknown");
-    if (!partition.divergence.empty() || !topic_.destination.exists()) return;
+    // The remedy for divergence copies the whole topic again, and no waiting helps the partitions that the copy lacks.
+    if (topic_.has_divergence()) return;
+    assess_hold(name, partition);
+    if (!topic_.destination.exists()) return;
 
     if (partition.progress == Progress::unknown && !report.problem.empty())
       findings_.add(report.source_end < 0 ? Kind::stopped : Kind::blocked, name,

@@ -170,6 +170,17 @@ TEST_CASE("a topic that holds back offsets is to be excluded only if the mirror 
   CHECK((status.text.find("exclude") == std::string::npos) == is_healthy);
 }
 
+TEST_CASE_METHOD(Listed, "a topic that is recreated with more partitions gets only the remedy for divergence") {
+  start();
+  a.delete_topic("output");
+  a.create_topic("output", 3, 1);
+  for (const auto index : {0, 1, 2}) fill(a, {"output", index}, 10);
+  run_for(1min);
+  process();
+  run_for(1min);
+  CHECK_THAT(expect_status({"diverged", "overtaken"}), !mentions("Wait") && !mentions("Let the mirror"));
+}
+
 TEST_CASE_METHOD(Listed, "a transaction does not excuse a group that the mirror does not sync") {
   forth.config.groups = {"billing"};
   a.commit("audit", orders, 5);
