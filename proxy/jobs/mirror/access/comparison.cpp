@@ -1,6 +1,7 @@
 // Compares the ACLs, quotas and SCRAM users of a mirror's clusters.
 #include <fmt/format.h>
 
+#include "proxy/checks/finding.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
 #include "proxy/jobs/mirror/access/ledger_topic.hpp"
@@ -51,11 +52,15 @@ Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDiffer
     differences.skipped = {plan.withheld, plan.meaningless};
   }
   if (syncs_acls) differences.unchecked.insert(differences.unchecked.end(), remarks.begin(), remarks.end());
+  std::set<std::string> without_acls;
   for (const auto& [name, topic] : input.topics)
-    if (current.topics.at(name).acls.promoted.empty())
-      differences.unchecked.push_back(log::printable(fmt::format(
-          "topic {} has no ACLs at the source: its clients depend on super.users or allow.everyone.if.no.acl.found",
-          topic.source_name)));
+    if (current.topics.at(name).acls.promoted.empty() &&
+        clusters.source.metadata().topic(topic.source_name).partitions() > 0)
+      without_acls.insert(topic.source_name);
+  if (!without_acls.empty())
+    differences.unchecked.push_back(log::printable(fmt::format(
+        "the source has no ACLs for {}, whose clients depend on super.users or allow.everyone.if.no.acl.found",
+        list_of(without_acls))));
 }
 
 Async<> compare_quotas(MirrorClusters& clusters, LedgerTopic& stored, AccessDifferences& differences) {

@@ -80,6 +80,17 @@ TEST_CASE("a record without a key from before its topic became compacted has a r
   CHECK(pair.has_copy(pair.a, pair.b));
 }
 
+TEST_CASE("the topics without ACLs share one note, which leaves out deleted ones") {
+  Pair pair({.has_authorizer = true, .super_users = {"User:admin", mirror_user}}, secured);
+  for (const auto& acl : kafka::Acls(pair.a.acls())) pair.a.remove_acl(acl);
+  pair.create_orders();
+  for (const auto* topic : {"deleted", "first", "second"}) pair.a.create_topic(topic, 1, 1);
+  pair.start();
+  pair.a.delete_topic("deleted");
+  pair.run_for(1min);
+  CHECK_THAT(pair.status(pair.forth).text, mentions("the source has no ACLs for first, second, whose clients"));
+}
+
 TEST_CASE("LogAppendTime on a copy is named") {
   Pair pair;
   pair.create_orders();
