@@ -18,6 +18,9 @@ class Demo(unittest.TestCase):
         self.assertRegex(out, rf"eu-west .* 5 +{ids['eu']} +{ids['eu']}\n")
         self.assertRegex(out, r"us-east .* 5 +0xb8b901ba80000005 +0xb8b901ba80000005\n")
 
+    def test_it_names_the_next_step_of_the_proxy_before_the_merge(self):
+        self.assertEqual(re.findall(r"mirrorpid (\w+)", run("demo")[1]), ["check", "serve", "merge"])
+
     def test_the_stored_salt_gives_the_id_before_and_after_the_restart(self):
         result = json.loads(run("demo", "--format", "json")[1])
         owner, _, salted = result["sources"]

@@ -34,8 +34,9 @@ constexpr const char* demo_screen = R"(1. Every cluster counts its producer IDs 
 
 These mock clusters store every batch, so they cannot show the loss in step 1:
 Kafka drops a batch that looks like a retry. `./demo.sh --kafka` shows that.
-With your own clusters, run for each source:
-  mirrorpid merge --from eu:9092 --source-id eu --to hub:9092 orders --once)";
+To run the proxy, `mirrorpid check --config /dev/null` prints a file to begin
+with. Fill in its `sources`, and start `mirrorpid serve --config FILE`. If you
+have no tool that copies batches unchanged, see `mirrorpid merge --help`.)";
 
 void print_screen(const Scenario& demo) {
   constexpr const char* row = "   {:<10}{:<12}{:<14}{:<20}{}\n";
