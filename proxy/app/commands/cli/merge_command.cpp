@@ -48,7 +48,7 @@ int run_merge(const Arguments& arguments) {
 
 Command merge_command() {
   return {.name = "merge",
-          .summary = "Copy topics into a cluster, with producer IDs that cannot collide",
+          .summary = "Copy topics into a cluster, keeping the sources' producers apart",
           .task = Task::merge,
           .usages = {"--from HOST:PORT --to HOST:PORT [OPTIONS] TOPIC..."},
           .options = merge_options(),
