@@ -19,6 +19,7 @@ import itertools
 import json
 import pathlib
 import re
+import signal
 import time
 
 from tests.end_to_end import admin, client_programs, jvm, kafka_jars, topic_reader
@@ -114,6 +115,17 @@ class Applications:
             yield
         finally:
             marker.unlink()
+
+    @contextlib.contextmanager
+    def suspended(self):
+        """Meanwhile no program sends a request."""
+        for process in self._processes.values():
+            process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for process in self._processes.values():
+                process.send_signal(signal.SIGCONT)
 
     def names(self, *roles):
         everyone = ((name, role) for name, own in self._roles.items() for role in own)

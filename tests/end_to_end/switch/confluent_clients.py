@@ -133,6 +133,7 @@ def consume(role, name):
         messages, offsets = poll(client)
         for message in messages:
             say("read", name, message.partition(), message.offset())
+            say("value", name, message.value().decode())
         try:
             for one in client.commit(offsets=offsets, asynchronous=False) if offsets else ():
                 say("committed", name, one.partition, one.offset)

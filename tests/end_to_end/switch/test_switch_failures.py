@@ -13,11 +13,11 @@ from tests.proxy.test_released import assert_keeps
 
 
 class SwitchFailures(SwitchCase):
-    def start(self, *roles):
+    def start(self, *roles, **settings):
         self.a, self.b = self.start_clusters(SwitchCluster("3.9.2"), SwitchCluster("4.4.0"))
         self.a.create_topic("batch-job")
         self.deployment = self.deploy(self.a, self.b)
-        self.running = self.applications(self.deployment)
+        self.running = self.applications(self.deployment, **settings)
         self.running.start(self.a, "librdkafka", applications.librdkafka(), roles)
         self.running.wait_for_progress()
 
@@ -107,6 +107,41 @@ class SwitchFailures(SwitchCase):
         assert_keeps(self, "reverse with switch", self.deployment.reverse("--recopy"))
         assert_keeps(self, "switch", self.deployment.switch(self.a, *SETTLE))
         self.expect_clients_at(self.a)
+
+    def test_consumers_that_are_ahead_of_a_lagging_standby_skip_no_record(self):
+        topic = "librdkafka-in"
+        self.start("idempotent", "classic", "assign", librdkafka_settings={"isolation.level": "read_uncommitted"})
+        readers = self.running.names(*applications.READERS)
+
+        def write(cluster, name, count, **options):
+            values = [f"{name}-{number}" for number in range(count)]
+            source_topics.produce(cluster, topic, [(None, value.encode()) for value in values], **options)
+            return values
+
+        def read_by(reader):
+            return {one.details for one in self.running.events()[reader] if one.kind == "value"}
+
+        def wait_until_read(value):
+            self.deployment.wait(lambda: all(value in read_by(one) for one in readers), f"{value} to be read")
+
+        self.deployment.wait(lambda: all(len(admin.committed(self.b, one, topic)) == 2 for one in readers), "the sync")
+        self.deployment.wait_until_switchable(self.b)
+        transaction = admin.transaction(self.a, topic)  # it never ends, so the standby lags by its records
+        wait_until_read(write(self.a, "lost", 30, **transaction.__enter__())[-1])
+
+        with self.running.losing_brokers():
+            # The new log grows past the consumers' positions before they return, so no offset is out of range.
+            with self.running.suspended():
+                end = self.a.end_offset(topic, 0)
+                self.a.kill(1)
+                self.deployment.run(*self.deployment.aimed_at(self.b), "--failover", "--accept-data-loss", "--yes")
+                new = write(self.b, "new", end)
+            wait_until_read(new[-1])
+            self.expect_clients_at(self.b)
+        stored = [one.value.decode() for one in applications.committed_records(self.b, topic)[0]]
+        self.assertNotIn("lost-0", stored)
+        for reader in readers:
+            self.assertEqual(set(stored[: stored.index(new[-1])]) - read_by(reader), set(), reader)
 
     @staticmethod
     def values(cluster):
