@@ -27,9 +27,13 @@ void assess_listed(const Facts& facts, const std::string& name, const ListedTopi
   const bool is_measured = facts.uses_source() && selects(facts.request.config, name);
   if (is_measured && facts.request.purpose == Purpose::promote) return;  // it copies all of the topic
   const bool is_promoted = topic.state == Listed::promoted || topic.state == Listed::outgrown;
+  // The list still notes a divergence after the copy is deleted, and then the mirror only has to copy the topic.
+  const bool is_diverged = topic.gap == Gap::overtaken && std::ranges::any_of(facts.topics, [&](const TopicFacts& one) {
+                             return one.topic.name == name && one.has_divergence();
+                           });
   const auto remedy = !facts.uses_source() ? rewind_groups
                       : is_promoted        ? facts.remedy(Remedy::discard_trial)
-                      : topic.has_diverged
+                      : is_diverged
                           ? "Resolve its divergence. Exclude it from the mirror only if it has no output of a group."
                           : "Let the mirror copy it; in a chain, see `status` of the earlier mirrors "
                             "too. Exclude it from the mirror only if it has no output of a group.";
