@@ -21,7 +21,7 @@ def _corrupted(batch):
 
 
 def _has_negative_id(batch):
-    return kafka_batch.split(batch)[0].producer_id < -1
+    return bool(batch) and kafka_batch.split(batch)[0].producer_id < -1
 
 
 def _respond_with(**fields):
@@ -74,6 +74,16 @@ class ChecksNoBatch(_ProduceFilter):
 
     def produce(self, body, partition):
         partition["records"] = _patched(partition["records"], 0, bytes(8))
+
+
+class AcknowledgesNoBatch(_ProduceFilter):
+    def produce(self, body, partition):
+        return None if partition["records"] else _respond_with(error_code=0)
+
+
+class RejectsWithAnotherError(_ProduceFilter):
+    def produce(self, body, partition):
+        return _respond_with(error_code=_POLICY_VIOLATION) if any(partition["records"][:8]) else None
 
 
 class DropsUnacknowledged(_ProduceFilter):

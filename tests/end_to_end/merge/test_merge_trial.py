@@ -129,6 +129,13 @@ class Steps(FilteredCase):
     def test_refusal(self):
         self.assert_fails(faulty.ChecksNoBatch(), "refusal", "stored the batch")
 
+    def test_refusal_of_a_request_without_a_batch(self):
+        self.assert_fails(faulty.AcknowledgesNoBatch(), "refusal", "acknowledged a request without a batch")
+
+    @long_only
+    def test_refusal_with_an_error_that_the_proxy_does_not_know(self):
+        self.assert_fails(faulty.RejectsWithAnotherError(), "refusal", "another error than 87 or 2")
+
     def test_recovery(self):
         self.assert_fails(faulty.LacksOffsetForLeaderEpoch(), "recovery", "OffsetForLeaderEpoch")
 
@@ -269,6 +276,16 @@ class RefusedSettings(FilteredCase):
         self.assertEqual((exit_code, _shortfalls(result)), (0, {"positions": "fails"}), result)
         with self.proxy() as proxy:
             wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
+
+
+class Replicas(unittest.TestCase):
+    @long_only
+    def test_a_default_of_one_replica_below_the_minimum_in_sync(self):
+        settings = {"default.replication.factor": 1, "min.insync.replicas": 2}
+        hub = self.enterContext(kafka.Cluster("3.6.2", nodes=3, extra=settings))
+        merge = {"name": "us", "source": {"bootstrap_servers": _filtered.bootstrap}, "topics": ["payments"]}
+        exit_code, result = _check("--trial", {"bootstrap_servers": hub.bootstrap}, merges=[merge])
+        self.assertEqual((exit_code, _tried(result)), (0, dict.fromkeys(_STEPS, "works")), result)
 
 
 class Permissions(unittest.TestCase):

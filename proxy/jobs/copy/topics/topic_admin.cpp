@@ -189,21 +189,16 @@ Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, st
   co_return adjustments;
 }
 
-Async<std::vector<ConfigAdjustment>> create_copy(const config::Copy& config, kafka::Client& destination,
-                                                 std::string topic, kafka::TopicMetadata source_metadata,
-                                                 kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,
-                                                 kafka::Configs more) {
-  auto configs = std::move(more);
-  configs.merge(desired_config(source, policy));
-  const auto fallbacks = second_choices(source);
+Async<std::vector<ConfigAdjustment>> create_replicated(kafka::Client& destination, std::string topic,
+                                                       std::int32_t partitions, Replicas replicas, Configs configs,
+                                                       AdminMode mode, Configs fallbacks) {
   const auto brokers = std::ssize(destination.metadata().brokers);
-  const kafka::TopicShape by_default{source_metadata.partitions(), config.replication_factor.value_or(-1)};
-  const auto wanted =
-      static_cast<std::int16_t>(std::min<std::int64_t>(replication_factor_of(source_metadata), brokers));
-  if (config.replication_factor > brokers)
+  const kafka::TopicShape by_default{partitions, replicas.configured.value_or(-1)};
+  const auto wanted = static_cast<std::int16_t>(std::min(replicas.wanted, brokers));
+  if (replicas.configured > brokers)
     throw RetriableError(fmt::format("replication_factor is {}, but the destination has {} brokers online",
-                                     *config.replication_factor, brokers));
-  if (!config.replication_factor && wanted > 1) {
+                                     *replicas.configured, brokers));
+  if (!replicas.configured && wanted > 1) {
     const kafka::Configs none;
     std::int16_t default_factor = -1;
     try {
@@ -223,6 +218,16 @@ Async<std::vector<ConfigAdjustment>> create_copy(const config::Copy& config, kaf
     }
   }
   co_return co_await apply_config(destination, topic, by_default, configs, mode, nullptr, fallbacks);
+}
+
+Async<std::vector<ConfigAdjustment>> create_copy(const config::Copy& config, kafka::Client& destination,
+                                                 std::string topic, const kafka::TopicMetadata& source_metadata,
+                                                 const kafka::TopicConfig& source, const ConfigPolicy& policy,
+                                                 kafka::AdminMode mode, kafka::Configs more) {
+  more.merge(desired_config(source, policy));
+  return create_replicated(destination, std::move(topic), source_metadata.partitions(),
+                           {config.replication_factor, replication_factor_of(source_metadata)}, std::move(more), mode,
+                           second_choices(source));
 }
 
 Async<Configs> ignored_settings(kafka::Client& destination, std::string topic, Configs values) {

@@ -19,12 +19,24 @@ Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, st
                                                   kafka::AdminMode mode, kafka::SendGuard guard = nullptr,
                                                   kafka::Configs fallbacks = {});
 
-// Creates the copy of `topic` with the replication factor that `config` gives. By default that is the source's or the
-// destination's default, whichever is higher and possible. `more` adds or replaces settings.
+// A new topic's replication factor: the configured one, or else `wanted` or the destination's default, whichever is
+// higher and possible.
+struct Replicas {
+  std::optional<std::int16_t> configured;
+  std::int64_t wanted;
+};
+
+// Creates the topic, with its settings as in apply_config().
+Async<std::vector<ConfigAdjustment>> create_replicated(kafka::Client& destination, std::string topic,
+                                                       std::int32_t partitions, Replicas replicas,
+                                                       kafka::Configs configs, kafka::AdminMode mode,
+                                                       kafka::Configs fallbacks);
+
+// Creates the copy of `topic`, by default with at least the source's replicas. `more` adds or replaces settings.
 Async<std::vector<ConfigAdjustment>> create_copy(const config::Copy& config, kafka::Client& destination,
-                                                 std::string topic, kafka::TopicMetadata source_metadata,
-                                                 kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,
-                                                 kafka::Configs more = {});
+                                                 std::string topic, const kafka::TopicMetadata& source_metadata,
+                                                 const kafka::TopicConfig& source, const ConfigPolicy& policy,
+                                                 kafka::AdminMode mode, kafka::Configs more = {});
 
 // How long after the controller has accepted a setting some broker reports it, unless the cluster ignores it.
 inline constexpr std::chrono::seconds propagation_max{10};

@@ -93,10 +93,11 @@ Async<> Writes::attempt_once(Attempt attempt, kafka::Freshness freshness) {
 }
 
 Writes::Restriction Writes::create() {
-  const kafka::TopicShape shape{1, replication_factor_.value_or(-1)};
+  // The destination's default can be below its min.insync.replicas, and the topic would then take no write.
+  const Replicas replicas{replication_factor_, 3};
   // A policy may demand a retention, or refuse one. The topic does not need it.
   const kafka::Configs settings{{"retention.ms", "86400000"}}, dispensable{{"retention.ms", ""}};
-  co_await apply_config(client_, topic(), shape, settings, kafka::AdminMode::apply, nullptr, dispensable);
+  co_await create_replicated(client_, topic(), 1, replicas, settings, kafka::AdminMode::apply, dispensable);
   co_await client_.offset(partition_, kafka::OffsetSpec::high_watermark);
   co_return "";
 }
@@ -117,22 +118,33 @@ Async<> Writes::repeat_negative_id_at(kafka::Leader leader) {
   co_await require_stored(leader, start, twins);
 }
 
+Async<> Writes::require_rejected(kafka::Leader leader, Batch batch, const char* what) {
+  const auto start = co_await append_without_id(leader);
+  std::optional<kafka::Error> rejection;
+  try {
+    co_await append(leader, std::move(batch));
+  } catch (const kafka::Error& error) {
+    if (is_transient(error)) throw;
+    rejection = error;
+  }
+  const auto end = co_await append_without_id(leader);
+  if (end != start + 1) throw FatalError(fmt::format("the broker stored {}", what));
+  if (!rejection) throw FatalError(fmt::format("the broker acknowledged {}", what));
+  // Only these errors tell the proxy that the broker has rejected what it was meant to.
+  if (rejection->code() != Code::invalid_record && rejection->code() != Code::corrupt_message)
+    throw FatalError(
+        fmt::format("the broker rejected {} with another error than 87 or 2: {}", what, rejection->what()));
+}
+
+// The proxy refuses a batch that it has buffered by leaving it out, and any other by invalidating its header.
 Async<> Writes::send_refusable_at(kafka::Leader leader) {
   auto refusable = new_batch();
   auto header = codec::load<codec::RecordBatchHeader>(refusable);
   codec::make_refusable(header);
   std::memcpy(refusable.data(), &header, sizeof header);
-  const auto start = co_await append_without_id(leader);
-  bool is_acknowledged = true;
-  try {
-    co_await append(leader, refusable);
-  } catch (const kafka::Error& error) {
-    if (is_transient(error)) throw;
-    is_acknowledged = false;
-  }
-  const auto end = co_await append_without_id(leader);
-  if (end != start + 1) throw FatalError("the broker stored the batch");
-  if (is_acknowledged) throw FatalError("the broker acknowledged the batch");
+  co_await require_rejected(leader, refusable, "the batch");
+  const Batch none;
+  co_await require_rejected(leader, none, "a request without a batch");
 }
 
 Async<> Writes::recover_at(kafka::Leader leader) {

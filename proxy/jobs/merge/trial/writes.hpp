@@ -41,6 +41,8 @@ class Writes {
   Async<std::int64_t> append_without_id(kafka::Leader leader) { return append(leader, new_batch()); }
   // Throws FatalError unless the log has these batches from `offset` on.
   Async<> require_stored(kafka::Leader leader, std::int64_t offset, const std::vector<Batch>& batches);
+  // Throws FatalError unless the broker rejects the batch as invalid. `what` names it in the error.
+  Async<> require_rejected(kafka::Leader leader, Batch batch, const char* what);
 
   kafka::Client& client_;
   kafka::TopicPartition partition_;
