@@ -21,6 +21,7 @@ Async<MergeCommit> adopt_topic_id(const MergeRoute& route, MergeCommit commit, P
     co_return commit;
   const auto last = co_await find_last_record(route, commit);
   if (last == LastRecord::absent || (last == LastRecord::unknown && place != Position::Place::group)) co_return commit;
+  route.clusters.recreated_unread.erase(route.from.topic);  // its new ID has made it look recreated
   if (commit.details) commit.details->former_pair = commit.pair;
   commit.pair = topic_pair_id(route.settings);
   co_return commit;
