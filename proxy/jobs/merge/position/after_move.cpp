@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
+#include "proxy/jobs/copy/reading/cleaned_tail.hpp"
 #include "proxy/jobs/copy/reading/own_id.hpp"
 #include "proxy/jobs/merge/model/authors.hpp"
 #include "proxy/jobs/merge/model/groups.hpp"
@@ -100,6 +101,11 @@ Async<std::int64_t> surviving_cutover(const MergeRoute& route, LogView view, std
       fetched = co_await view.log.fetch(view.leader, request);
     } catch (const kafka::Error& error) {
       if (error.is_retriable()) throw;
+      break;
+    }
+    if (fetched.records.empty()) {
+      const bool is_cleaned = co_await is_cleaned_tail(view.log, view.leader, request.offset, log_end);
+      if (!is_cleaned) throw RetriableError("the destination returns no records at the end of its mirrored log");
     }
     const auto batch = codec::take_batch(fetched.records);
     if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) break;

@@ -80,7 +80,8 @@ Async<bool> LateBatches::look() {
       batches_ = {};
       co_return true;
     }
-    if (offset_ == request.offset) break;
+    // An empty response shows nothing, so the next look reads these offsets again, even if this was to be the last.
+    if (offset_ == request.offset) co_return false;
   }
   if (is_last_look || size_ >= size_max) batches_ = {};
   co_return false;

@@ -390,6 +390,25 @@ TEST_CASE("an unclean election soon after the destination has moved loses nothin
   CHECK((pair.merge_status().topics.at(0).doubts() > 0) == loses_mirrored);
 }
 
+TEST_CASE("an empty response does not hide that a moved destination has lost mirrored records") {
+  Moving pair;
+  pair.write_batches(pair.a, orders, 100);
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
+  const auto cutover = pair.c.log_end(orders);
+  pair.c.elect_unclean(orders, cutover - 45);
+  pair.fill(pair.c, orders, 200);
+  pair.aim(pair.a, pair.c);
+  bool has_withheld = false;
+  pair.c.withholds_records = [&](const TopicPartition& partition, std::int64_t offset) {
+    return partition == orders && offset == cutover - 1 && !std::exchange(has_withheld, true);
+  };
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(has_withheld);
+  CHECK(pair.has_logged("code=destination_truncated"));
+  CHECK(pair.verify_merge().at(0).counts.missing == 0);
+}
+
 TEST_CASE("what a moved destination has lost before the merge runs there is copied again") {
   Moving pair;
   REQUIRE(pair.merge_once() == 0);

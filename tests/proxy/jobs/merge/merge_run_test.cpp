@@ -94,6 +94,28 @@ TEST_CASE("a merge counts a doubt if its source is recreated while it watches fo
   CHECK(pair.has_logged("records may be stored twice") == is_watching);
 }
 
+TEST_CASE("the watch for a late request does not end at an empty response") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.mirror->faults->decide = [is_lost = false](const config::HostPort&, std::string_view api) mutable {
+    return api == "Produce" && !std::exchange(is_lost, true) ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  pair.write_batches(pair.a, orders, 1);
+  REQUIRE(pair.has_merged());
+  const auto is_watching = [&] {
+    return !proxy::parse_commit(pair.a.commits(pair.group()).at(orders)).details.value().watches.empty();
+  };
+  pair.b.withholds_records = [](const TopicPartition& partition, std::int64_t) { return partition == orders; };
+  pair.write_batches(pair.a, orders, 1);
+  pair.run_for(11min);
+  CHECK(is_watching());
+  pair.b.withholds_records = nullptr;
+  pair.run_for(1min);
+  CHECK_FALSE(is_watching());
+}
+
 TEST_CASE("a topic that is recreated under a merge gets each record once, in order") {
   Merging pair({}, memory::as_kafka_3_9({}));
   pair.create_orders();
