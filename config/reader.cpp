@@ -81,6 +81,8 @@ std::optional<Text> Reader::text(const YamlNode& node) {
   for (const std::string_view quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u201a", "\u00ab", "\u00bb"})
     if (node.text.starts_with(quote))
       warn(node.place, fmt::format("YAML keeps the typographic quote {} as a part of the value: write \" or '", quote));
+  if (node.text.starts_with("\u00a0") || node.text.ends_with("\u00a0"))
+    warn(node.place, "YAML keeps a no-break space as a part of the value: replace it with an ordinary space");
   Text text = {{}, node.text, false, node.place};
   bool good = true;
   const auto fail = [&](std::string message) {

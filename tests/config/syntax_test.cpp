@@ -99,6 +99,14 @@ TEST_CASE("a value in typographic quotes gets a warning that shows the character
         Lines{"m.yaml:11:60: YAML keeps the typographic quote \u201c as a part of the value: write \" or '"});
 }
 
+TEST_CASE("a value that begins or ends with a no-break space gets a warning") {
+  const std::string topic = GENERATE("\u00a0orders", "orders\u00a0");
+  const auto loaded =
+      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [" + topic + "]}\n"));
+  CHECK(lines(loaded.warnings) ==
+        Lines{"m.yaml:11:60: YAML keeps a no-break space as a part of the value: replace it with an ordinary space"});
+}
+
 TEST_CASE("a file is one document") {
   CHECK(problems(with_more("---\nlog: {}\n")) ==
         Lines{"m.yaml:10:1: YAML syntax: a second document; a configuration is one"});
