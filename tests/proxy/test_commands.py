@@ -374,8 +374,9 @@ class ClientRack(CommandCase):
         source, destination = ({"bootstrap_servers": [f"127.0.0.1:{ports.free_ports()}"]} for _ in range(2))
         merge = {"name": "eu", "source": source | {"client_file": str(file)}, "topics": ["orders"]}
         path = self.write(json.dumps({"version": 1, "destination": destination, "merges": [merge]}))
-        code, _, err = run("check", "--config", path)
+        code, out, err = run("check", "--config", path)
         self.assertEqual(code, 0, err)
+        self.assertIn("usable, but see the warnings", out)
         self.assertRegex(err, r"source\.client: client\.rack .* All reads go to leaders.* traffic between zones")
 
 

@@ -267,7 +267,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
   const bool connect = depth != CheckDepth::file;
   log::configure(log::Level::info, format == Format::json);
   bool is_empty = false;
-  const auto config = load_configuration(config_path, &is_empty);
+  auto judged = judge_configuration(config_path);
+  const bool has_warnings = !judged.warnings.empty();
+  const auto config = accept_configuration(config_path, std::move(judged), &is_empty);
   if (is_empty && format == Format::text) {
     complain(config_path + " is empty; this is an example to begin with");
     std::fputs(first_configuration, stdout);
@@ -341,7 +343,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     if (!connected.peer_trial.results.empty()) all["peer_trial"] = verdict_json(connected.peer_trial);
     print(json::serialize(all));
   } else if (findings.empty() && connected.problems.empty()) {
-    print(config_path + (connected.warnings.empty() && users->findings.warnings.empty()
+    print(config_path + (!has_warnings && connected.warnings.empty() && users->findings.warnings.empty()
                              ? ": no problems"
                              : ": usable, but see the warnings"));
   }

@@ -122,8 +122,8 @@ Judged judge_configuration(const std::string& path) {
   return judged;
 }
 
-std::optional<config::Config> load_configuration(const std::string& path, bool* is_empty) {
-  return accept_configuration(path, judge_configuration(path), is_empty);
+std::optional<config::Config> load_configuration(const std::string& path) {
+  return accept_configuration(path, judge_configuration(path));
 }
 
 std::optional<config::Config> accept_configuration(const std::string& path, Judged judged, bool* is_empty) {

@@ -18,11 +18,10 @@ struct Judged {
 };
 Judged judge_configuration(const std::string& path);
 
-// The same for commands. Nothing: all that is wrong with it has been written to standard error, a line each. `is_empty`
-// hears whether the file says nothing at all.
-std::optional<config::Config> load_configuration(const std::string& path, bool* is_empty = nullptr);
+// The same for commands. Nothing: all that is wrong with it has been written to standard error, a line each.
+std::optional<config::Config> load_configuration(const std::string& path);
 
-// The part of that which follows judge_configuration().
+// The part of that which follows judge_configuration(). `is_empty` is set if the file says nothing at all.
 std::optional<config::Config> accept_configuration(const std::string& path, Judged judged, bool* is_empty = nullptr);
 
 // Where somebody has none yet: a file to begin with, and how to get it.
