@@ -24,6 +24,15 @@ void keep_lowest(std::vector<PlannedOffset>& offsets) {
   offsets.erase(rest.begin(), rest.end());
 }
 
+// A stamp shows no reading at the hub, and may have passed unread records to reach the log start. One above that still
+// shows what the group had read at the source, which matters if its commit there has expired.
+std::optional<std::int64_t> progress_at_hub(const MovingGroup& group, const Input& input, std::int64_t log_start) {
+  const auto& at_hub = group.states.at_hub;
+  const auto offset = at_hub.offset(input.partition.to);
+  if (!at_hub.stamps.contains(input.partition.to)) return offset;
+  return !input.committed && offset > log_start ? offset : std::nullopt;
+}
+
 PlannedOffset plan_source_offset(const Input& input, const SourceOffset& found, const inspect::PartitionVerdict& read,
                                  GroupPlan& plan) {
   const auto offset = found.offset(read);
@@ -45,9 +54,7 @@ Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
     for (const auto& input : group.inputs) {
       const auto& target = input.partition.to;
       const auto& log = search.hub_partition(target);
-      // A stamp shows no reading at the hub, and may have passed unread records to reach the log start.
-      const auto& at_hub = group.states.at_hub;
-      const auto read_to = at_hub.stamps.contains(target) ? std::nullopt : at_hub.offset(target);
+      const auto read_to = progress_at_hub(group, input, log.log_start);
       const auto hub_offset = read_to.value_or(log.log_start);
       if (hub_offset > log.high_watermark)
         group.plan.object(
