@@ -31,23 +31,27 @@ std::string exact_pattern(const std::string& name) {
 
 // It names as many groups as the message does. The next report has the others. Without --merge, the command would also
 // replace the commits of another site's group with the same name.
-std::string move_remedy(const config::Merge& merge, const GroupNames& groups) {
+std::string move_command(const config::Merge& merge, const GroupNames& groups, std::string_view options) {
   constexpr std::size_t groups_max = 10;
   std::vector<std::string> patterns;
   for (const auto& name : groups | std::views::take(groups_max)) patterns.push_back(exact_pattern(name));
-  return log::printable(
-      fmt::format("`mirrorpid groups move --config {} --merge {} --groups {} --accept members,has_offsets` lets a "
-                  "group follow again. It then "
-                  "skips other writers' earlier records, and its own commits at the destination are replaced",
-                  merge.place.file.empty() ? "FILE" : shell_word(merge.place.file), shell_word(merge.name),
-                  shell_word(fmt::to_string(fmt::join(patterns, ",")))));
+  return log::printable(fmt::format("`mirrorpid groups move --config {} --merge {} --groups {} {}`",
+                                    merge.place.file.empty() ? "FILE" : shell_word(merge.place.file),
+                                    shell_word(merge.name), shell_word(fmt::to_string(fmt::join(patterns, ","))),
+                                    options));
+}
+
+std::string move_remedy(const config::Merge& merge, const GroupNames& groups) {
+  return move_command(merge, groups, "--accept members,has_offsets") +
+         " lets a group follow again. It then skips other writers' earlier records, and its own commits at the "
+         "destination are replaced";
 }
 
 std::string foreign_commit_remedy(const config::Merge& merge, const GroupNames& groups) {
-  return "Leave that while the application uses the destination. If it has read there, first run the following command "
-         "with "
-         "--back instead of --accept, which keeps that progress. Then " +
-         move_remedy(merge, groups);
+  return fmt::format(
+      "Leave that while the application uses the destination. If it has read there, first keep that progress with {}. "
+      "Then {}",
+      move_command(merge, groups, "--back"), move_remedy(merge, groups));
 }
 
 constexpr const char* foreign_commit_reason =
