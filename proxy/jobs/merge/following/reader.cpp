@@ -218,7 +218,9 @@ class Round {
 bool is_of_a_job(const kafka::GroupOffsets& commits) {
   if (commits.empty()) return false;
   const auto commit = parse_commit(commits.begin()->second);
-  return commit.pair || commit.is_imported;
+  if (commit.details || commit.is_imported) return true;
+  // A mirror commits only a topic ID, as which some words of 22 letters also read. Kafka's IDs are UUIDs of version 4.
+  return commit.pair && std::to_integer<int>(commit.pair->bytes[6]) >> 4 == 4;
 }
 
 Async<Listing> list_selected_groups(MergeClusters& clusters) {

@@ -330,6 +330,8 @@ TEST_CASE("an application's own commits at the destination stay, and it follows 
   REQUIRE(pair.read_to(4) == 4);
   pair.b.commit("billing", orders, 8, pair.b.commits("billing").at(orders).metadata);
   CHECK(pair.verdict() == is_not_followed);
+  CHECK_THAT(pair.said,
+             mentions("`mirrorpid groups move --config FILE --merge 'a>b' --groups billing --back`. Then `"));
   CHECK(pair.read_to(2) == 8);
 
   REQUIRE(pair.move({{"billing"}, proxy::group_move::Direction::back}));
@@ -353,6 +355,14 @@ TEST_CASE("the way back leaves a group that has never run at the destination whe
   REQUIRE(pair.read_to(10) == 60);
   REQUIRE(pair.move({{"billing"}, proxy::group_move::Direction::back}));
   CHECK(pair.a.committed("billing", orders) == 10);
+}
+
+TEST_CASE("the way back goes by the stamp if the commit at the source has expired") {
+  Following pair;
+  REQUIRE(pair.read_to(7) == 7);
+  pair.a.delete_group("billing");
+  REQUIRE(pair.move({{"billing"}, proxy::group_move::Direction::back}));
+  CHECK(pair.a.committed("billing", orders) == 7);
 }
 
 TEST_CASE("all groups wait for an open transaction in any topic, which is only a warning") {
@@ -426,7 +436,7 @@ TEST_CASE("a group with members or without a grant at the destination stops no o
   pair.b.set_members("running", {{"app", "/127.0.0.1", {{"orders"}}}});
   pair.a.set_members("shared", {}, kafka::GroupType::share);
   for (const auto* group : {"denied", "running", "shared", "mirrorpid-x"}) pair.a.commit(group, orders, 5);
-  pair.a.commit("another-merge", orders, 5, pair.a.topic_id("orders").text());
+  pair.a.commit("a-mirror", orders, 5, "dgBbuQQyQMieIszxSu7PrQ");
   CHECK(pair.check_merge() == Codes{"not_permitted"});
   CHECK(pair.read_to(5) == 5);
   CHECK(pair.verdict() == is_behind);
@@ -437,7 +447,7 @@ TEST_CASE("a group with members or without a grant at the destination stops no o
   CHECK(pair.merge_status().groups.size() == 3);
   pair.options().groups = {"(?!running$).*"};
   CHECK(pair.merge_status().groups.size() == 2);
-  for (const auto* group : {"shared", "mirrorpid-x", "another-merge"}) CHECK(pair.b.commits(group).empty());
+  for (const auto* group : {"shared", "mirrorpid-x", "a-mirror"}) CHECK(pair.b.commits(group).empty());
 }
 
 TEST_CASE("a group whose metadata begins like a topic ID is an application's") {
@@ -455,6 +465,14 @@ TEST_CASE("a group whose metadata begins like a topic ID is an application's") {
   pair.options().groups.clear();
   pair.options().group = "billing";
   CHECK(pair.check_merge().contains("foreign_group"));
+}
+
+TEST_CASE("a word that reads as a topic ID does not make a group a mirror's") {
+  Following pair;
+  pair.a.commit("billing", orders, 5, "billing-worker-staging");
+  pair.start_merge();
+  CHECK(pair.verdict().empty());
+  CHECK(pair.at_destination() == 5);
 }
 
 TEST_CASE("a named group that the source hides is a problem, and a pattern without groups a warning") {
