@@ -40,7 +40,7 @@ using Response = http::response<http::string_body>;
 struct Shown {
   const Service& service;
   std::function<void()> drain;
-  History history = {};
+  SampleHistory history = {};
 };
 
 // Or in the same container's network.
@@ -94,7 +94,7 @@ asio::awaitable<void> keep_history(Shown& shown) {
       shown.history.follow(sampled(totals, shown.service.copies()));
       shown.history.add(take_sample(totals, shown.service.copies()));
     }
-    timer.expires_after(History::interval);
+    timer.expires_after(SampleHistory::interval);
     co_await timer.async_wait(no_throw);
   }
 }

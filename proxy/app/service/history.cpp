@@ -100,7 +100,7 @@ Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors) {
   return sample;
 }
 
-void History::follow(Sampled names) {
+void SampleHistory::follow(Sampled names) {
   if (names == names_) return;
   for (auto& sample : samples_) {
     sample.sources = rearrange(sample.sources, names_.sources, names.sources);
@@ -109,12 +109,12 @@ void History::follow(Sampled names) {
   names_ = std::move(names);
 }
 
-void History::add(Sample sample) {
+void SampleHistory::add(Sample sample) {
   if (samples_.size() == samples_max) samples_.pop_front();
   samples_.push_back(std::move(sample));
 }
 
-std::string History::json() const {
+std::string SampleHistory::json() const {
   boost::json::array times;
   for (const auto& sample : samples_)
     times.emplace_back(std::chrono::floor<std::chrono::seconds>(sample.time.time_since_epoch()).count());

@@ -49,7 +49,7 @@ Sampled sampled(const std::deque<Totals>& totals, const Runners& mirrors);
 Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors);
 
 // The last hour. Belongs to one thread.
-class History {
+class SampleHistory {
  public:
   static constexpr std::chrono::seconds interval{10};
   static constexpr std::size_t samples_max = std::chrono::hours(1) / interval + 1;  // with both ends

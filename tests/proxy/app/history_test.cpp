@@ -18,7 +18,7 @@ proxy::Sample sample(int number) {
 }  // namespace
 
 TEST_CASE("the history is the last hour, by source and by mirror") {
-  proxy::History history;
+  proxy::SampleHistory history;
   history.follow({{"eu"}, {"us"}});
   for (int i = 0; i < 1000; ++i) history.add(sample(i));
   const auto told = boost::json::parse(history.json());
@@ -33,7 +33,7 @@ TEST_CASE("the history is the last hour, by source and by mirror") {
 }
 
 TEST_CASE("after a reload each source keeps its own history, wherever it stands now") {
-  proxy::History history;
+  proxy::SampleHistory history;
   history.follow({{"eu"}, {"us"}});
   history.add(sample(7));
   history.follow({{"new", "eu"}, {}});
