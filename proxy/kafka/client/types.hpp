@@ -92,7 +92,8 @@ struct FetchRequest {
   std::int32_t last_fetched_epoch = -1;
   // The broker that the records go to. Its partitions share a part of the memory, so it cannot hold up the others.
   std::int32_t pool = 0;
-  bool is_bulk = false;  // a lookup that is part of a long read, and so keeps the rate limit
+  bool is_bulk = false;   // a lookup that is part of a long read, and so keeps the rate limit
+  bool is_probe = false;  // in the mode `alone`: no records are expected, so the broker waits only briefly
 
   bool operator==(const FetchRequest&) const = default;
 };

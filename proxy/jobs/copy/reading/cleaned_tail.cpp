@@ -18,8 +18,11 @@ Async<std::int64_t> newest_by_time(PartitionLog& log, kafka::Leader leader, std:
   co_return newest;
 }
 
+// Each broker gets one such request at a time, so a long wait would add up over its partitions. The read of an earlier
+// record has the same short wait, and so shows that it suffices.
 Async<bool> returns_records(PartitionLog& log, kafka::Leader leader, std::int64_t offset) {
-  const kafka::FetchRequest request{offset, kafka::FetchMode::alone, 1 << 10};
+  const kafka::FetchRequest request{
+      .offset = offset, .mode = kafka::FetchMode::alone, .size_max = 1 << 10, .is_probe = true};
   const auto fetched = co_await log.fetch(leader, request);
   co_return !fetched.records.empty();
 }

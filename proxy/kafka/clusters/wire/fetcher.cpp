@@ -48,6 +48,7 @@ Async<> Fetcher::exchange() {
   const auto newest = co_await channel_.ready(fetch_call);
   take_entries();
   if (in_flight_.empty()) co_return;
+  if (in_flight_.front().item.request.is_probe) message.wait_ms = 100;
   message.size_max = budget_.fit_to_share(message.size_max, link_speed_);
   const auto pools = share_out(message.size_max);
   // A merge reads a whole run back with one request, and has reserved the memory for it.
