@@ -134,7 +134,8 @@ class Builder final : public YAML::EventHandler {
   // YAML takes no-break spaces for the beginning of a key, and the file then has errors that seem to have no cause.
   void expect_ordinary_indentation(const YAML::Mark& mark) const {
     const auto start = std::min(static_cast<std::size_t>(std::max(mark.pos, 0)), yaml_.size());
-    if (!yaml_.substr(start).starts_with(no_break_space)) return;
+    const bool is_value = !open_.empty() && (open_.back().key || open_.back().node->kind == YamlNode::Kind::list);
+    if (is_value || !yaml_.substr(start).starts_with(no_break_space)) return;
     const auto before = yaml_.substr(0, start).find_last_not_of(' ');
     if (before == std::string_view::npos || yaml_[before] == '\n') throw YAML::ParserException(mark, "bad indentation");
   }

@@ -107,6 +107,13 @@ TEST_CASE("a value that begins or ends with a no-break space gets a warning") {
         Lines{"m.yaml:11:60: YAML keeps a no-break space as a part of the value: replace it with an ordinary space"});
 }
 
+TEST_CASE("a list's second line may begin with a no-break space, as in release 0.9") {
+  const auto loaded =
+      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [a,\n     \u00a0b]}\n"));
+  CHECK(lines(loaded.problems) == Lines{});
+  CHECK(loaded.warnings.size() == 1);
+}
+
 TEST_CASE("a file is one document") {
   CHECK(problems(with_more("---\nlog: {}\n")) ==
         Lines{"m.yaml:10:1: YAML syntax: a second document; a configuration is one"});
