@@ -276,7 +276,7 @@ class TlsPreflight(CommandCase):
             {"cert_file": one / "peer.pem", "key_file": one / "peer.key"} for one in (self.authority, self.unrelated)
         )
         tls = right | {"ca_file": self.authority / "ca.pem", "lend_certificate": True}
-        for files, exit_code, pattern in ((right, 0, "no problems"), (wrong, 3, "certificate of source eu")):
+        for files, exit_code, pattern in ((right, 0, "usable, but see"), (wrong, 3, "certificate of source eu")):
             result = self.check({"destination_certificate": files}, bootstrap_servers=[broker.address], tls=tls)
             self.assert_result(result, exit_code, pattern)
 
