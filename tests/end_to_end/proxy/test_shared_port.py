@@ -44,11 +44,12 @@ def resolving(*sources):
     return with_etc(etc)
 
 
-def start_applications(test, deployment, cluster, authority):
+def start_applications(test, deployment, cluster, authority, **settings):
     """Java's and librdkafka's, as clients of the source `apps`. Both verify the names in the certificate."""
     java = {"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": authority / "ca.pem"}
     librdkafka = {"security.protocol": "SSL", "ssl.ca.location": authority / "ca.pem"}
-    running = test.enterContext(contextlib.closing(applications.Applications(deployment, java, librdkafka)))
+    running = applications.Applications(deployment, java, librdkafka, **settings)
+    test.addCleanup(running.close)
     for name, program in (("java", applications.java("4.4.0")), ("librdkafka", applications.librdkafka())):
         running.start(cluster, name, [*resolving("apps"), *program], ROLES)
     running.wait_for_progress()
@@ -171,7 +172,10 @@ class BehindHaproxy(unittest.TestCase):
         self.assertTrue(eu & us)
 
     def test_tools_and_applications_are_exact_through_a_new_broker_a_new_certificate_and_restarts(self):
-        running = start_applications(self, self.hub, self.cluster, self.hub.authority)
+        # The manual's setting. librdkafka 2.16 bootstraps again when all its connections close, and then waits for ever
+        # for the group coordinator that it has discarded, without sending TxnOffsetCommit (its issue 5511).
+        settings = {"metadata.recovery.strategy": "none"}
+        running = start_applications(self, self.hub, self.cluster, self.hub.authority, transform_settings=settings)
         tools = {"copied": self.start_tools("copied", [1, 2, 3])}
 
         def wait_for_progress():

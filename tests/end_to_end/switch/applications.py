@@ -79,7 +79,7 @@ def committed_records(cluster, topic):
 
 class Applications:
     def __init__(self, deployment, java_settings=None, librdkafka_settings=None, session_ms=15_000, bootstrap=None,
-                 pause_ms=50):
+                 pause_ms=50, transform_settings=None):
         self._deployment = deployment
         self.directory = temporary_directory("mirrorpid-applications-")
         address = bootstrap or deployment.bootstrap
@@ -87,6 +87,7 @@ class Applications:
         lines = (f"{key}={value}\n" for key, value in ((java_settings or {}) | bootstrap).items())
         (self.directory / "java.properties").write_text("".join(lines))
         (self.directory / "librdkafka.json").write_text(json.dumps((librdkafka_settings or {}) | bootstrap))
+        (self.directory / "transform.json").write_text(json.dumps(transform_settings or {}))
         (self.directory / "bootstrap").write_text(address)
         (self.directory / "session-ms").write_text(str(session_ms))
         (self.directory / "heartbeat-ms").write_text(str(session_ms // 15))  # the ratio of Kafka's defaults

@@ -106,7 +106,8 @@ def poll(client):
 
 
 def transform(name):
-    reader, writer = consumer(name), producer(name, **{"transactional.id": name})
+    settings = json.loads((DIRECTORY / "transform.json").read_text())
+    reader, writer = consumer(name), producer(name, **{"transactional.id": name}, **settings)
     writer.init_transactions()
     subscribe(reader, name)
     for _ in rounds("consumers"):
