@@ -117,6 +117,14 @@ class Applications:
         finally:
             marker.unlink()
 
+    def restart_proxy(self, *instances):
+        """Waits for progress afterwards. Until then, librdkafka's `transform` may replace a producer that hangs."""
+        marker = self.directory / "proxy-restarts"
+        marker.touch()
+        self._deployment.restart(*instances)
+        self.wait_for_progress()
+        marker.unlink()
+
     @contextlib.contextmanager
     def suspended(self):
         """Meanwhile no program sends a request."""

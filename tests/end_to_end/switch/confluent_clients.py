@@ -1,5 +1,6 @@
 """The roles that applications.py describes, with librdkafka. Arguments: DIRECTORY NAME ROLE..."""
 
+import concurrent.futures
 import itertools
 import json
 import pathlib
@@ -17,6 +18,8 @@ CLASSIC_TIMERS = {
     "heartbeat.interval.ms": (DIRECTORY / "heartbeat-ms").read_text(),
 }
 INPUT = f"{PREFIX}-in"
+_CALLS = concurrent.futures.ThreadPoolExecutor(16)  # each call that hangs keeps a thread
+_HANG_SECONDS = 20
 _REBALANCED = (ck.KafkaError.UNKNOWN_MEMBER_ID, ck.KafkaError.ILLEGAL_GENERATION, ck.KafkaError.REBALANCE_IN_PROGRESS)
 # With or without the proxy, a commit gives up with one of these if its coordinator is down or loading for too long.
 _NO_COORDINATOR = (
@@ -105,19 +108,41 @@ def poll(client):
     ]
 
 
+def send_offsets(writer, offsets, group):
+    """False if the call hangs after a restart of the proxy. When all its connections close, librdkafka 2.16 discards
+    the group coordinator and then waits for it, whatever the call's timeout is (its issues 5511 and 5456)."""
+    call = _CALLS.submit(writer.send_offsets_to_transaction, offsets, group)
+    while concurrent.futures.wait([call], _HANG_SECONDS).not_done:
+        if (DIRECTORY / "proxy-restarts").exists():
+            return False
+    call.result()
+    return True
+
+
 def transform(name):
     settings = json.loads((DIRECTORY / "transform.json").read_text())
-    reader, writer = consumer(name), producer(name, **{"transactional.id": name}, **settings)
-    writer.init_transactions()
+
+    def start_writer():
+        client = producer(name, **{"transactional.id": name}, **settings)
+        client.init_transactions()  # aborts the transaction of a producer that hangs
+        return client
+
+    def write(client, messages):
+        client.begin_transaction()
+        for message in messages:
+            client.produce(without_member(name), message.value(), partition=message.partition())
+
+    reader, writer = consumer(name), start_writer()
     subscribe(reader, name)
     for _ in rounds("consumers"):
         messages, offsets = poll(reader)
         if not messages:
             continue
-        writer.begin_transaction()
-        for message in messages:
-            writer.produce(without_member(name), message.value(), partition=message.partition())
-        writer.send_offsets_to_transaction(offsets, reader.consumer_group_metadata())
+        write(writer, messages)
+        while not send_offsets(writer, offsets, reader.consumer_group_metadata()):
+            say("replaced", name)
+            writer = start_writer()
+            write(writer, messages)
         writer.commit_transaction()
         say("transformed", name, len(messages))
     reader.close()
@@ -158,5 +183,8 @@ def run(role):
         say("error", name, error)
 
 
-for one_role in ROLES:
-    threading.Thread(target=run, args=(one_role,)).start()
+threads = [threading.Thread(target=run, args=(role,)) for role in ROLES]
+for thread in threads:
+    thread.start()
+for thread in threads:
+    thread.join()  # the executor takes no calls once the main thread has ended

@@ -14,8 +14,7 @@ class Switch(SwitchCase):
         deployment = self.deploy(a, b)
         running = self.start_clients(deployment, a, programs)
         self.there_and_back_and_there(deployment, running, a, b)
-        deployment.restart()
-        running.wait_for_progress()
+        running.restart_proxy()
         running.finish_and_check(self, b)
         self.assertIn("mirrorpid_switch_term 3", deployment.get("/metrics"))
 

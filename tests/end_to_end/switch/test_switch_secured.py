@@ -91,7 +91,7 @@ class SecuredSwitch(SwitchCase):
         allow_applications(c)
         deployment.destination, deployment.peer = b, c
         deployment.write_files()
-        deployment.restart()
+        running.restart_proxy()
         deployment.switch(c, *SETTLE, *options)
         running.wait_for_progress()
         connect.finish_and_check(self, c)

@@ -35,8 +35,7 @@ class Upgrade(SwitchCase):
         deployment.wait_until_switchable(b)
 
         deployment.program = new
-        deployment.restart(0)
-        running.wait_for_progress()
+        running.restart_proxy(0)
         for instance in (0, 1):
             with deployment.connect(1, instance) as connection:
                 self.assertEqual(connection.call("Metadata", 9, {"topics": []})["cluster_id"], a.cluster_id)
@@ -46,7 +45,7 @@ class Upgrade(SwitchCase):
         running.wait_for_progress()
 
         deployment.program = new
-        deployment.restart(1)
+        running.restart_proxy(1)
         deployment.wait_until_switchable(b, "--replicas", "2")
         self.assertIn("replica", self.assert_refuses(deployment, old, b))
         deployment.program = new
@@ -69,18 +68,16 @@ class Upgrade(SwitchCase):
             running.wait_for_progress()
             deployment.reverse()
         deployment.program = new
-        deployment.restart(0)
-        running.wait_for_progress()
+        running.restart_proxy(0)
         deployment.wait_for_refusal(b, "old_replica", "")
         self.assertIn("another release", self.assert_refuses(deployment, old, b))
 
         deployment.program = new
-        deployment.restart(1)
+        running.restart_proxy(1)
         deployment.switch(b, "--replicas", "2", *SETTLE, victims="idempotent")
         running.wait_for_progress()
         deployment.program = old
-        deployment.restart()
-        running.wait_for_progress()
+        running.restart_proxy()
         self.assertEqual(deployment.state()["term"], 3)
         running.finish_and_check(self, b)
 
@@ -108,16 +105,14 @@ class Upgrade(SwitchCase):
         deployment.start()
         running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
         deployment.program = new
-        deployment.restart(0)
-        running.wait_for_progress()
+        running.restart_proxy(0)
         for program, target in ((old, b), (new, a)):
             deployment.program = program
             deployment.switch(target, "--replicas", "2", *SETTLE)
             running.wait_for_progress()
             deployment.reverse()
         deployment.program = old
-        deployment.restart(0)
-        running.wait_for_progress()
+        running.restart_proxy(0)
         self.assertEqual(deployment.state()["term"], 2)
         running.finish_and_check(self, a)
 
