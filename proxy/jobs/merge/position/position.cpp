@@ -126,7 +126,9 @@ Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionS
       }
       is_left_out = last == LastRecord::absent;
     }
-    if (!is_left_out) facts.stored.push_back(copy);
+    // The own copy goes first, to win a tie: after a change of `source_id` it begins at the former id's position, and
+    // only it says that batches may have been sent with the new producer IDs.
+    if (!is_left_out) facts.stored.insert(is_own ? facts.stored.begin() : facts.stored.end(), copy);
     if (is_own && is_left_out) contradicted = copy.position;
     // With `source_id`, the clusters before and after a move share this key.
     if (is_own && (route.clusters.config.source_id.empty() || entry.second.source_topic_id() == facts.source_id))

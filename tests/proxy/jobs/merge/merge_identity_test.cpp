@@ -87,6 +87,20 @@ TEST_CASE("a source that has merged under a shared id goes on with a finding, an
   CHECK_FALSE(pair.status_codes().contains("same_cluster_id"));
 }
 
+TEST_CASE("a merge that is killed just after its source id has changed repeats nothing when its group has expired") {
+  TwoSites pair;
+  pair.aim(pair.a, "m");
+  REQUIRE(pair.merge_once() == 0);
+  pair.aim(pair.a, GENERATE("eu", "us"));  // whose positions sort before and after the former id's
+  pair.fill(pair.a, orders, 5);
+  pair.start_merge();
+  while (pair.b.log_end(orders) < 15) pair.run_for(1ms);
+  pair.mirror.reset();
+  pair.a.delete_group(pair.group());
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_each_once(15));
+}
+
 TEST_CASE("a site's records reach another site with its cluster id through a hub") {
   TwoSites pair;
   REQUIRE(pair.merge_once() == 0);
