@@ -80,7 +80,7 @@ Async<Tail> PartitionRecovery::check_source(LogPair logs) {
       state_.progress.rewound(kept.offset);
       state_.epoch = kept.epoch;
       state_.details.last = {};
-      state_.unconfirmed.reset();
+      if (const auto copies = std::exchange(state_.unconfirmed, std::nullopt)) state_.details.marks.add(*copies);
       ++state_.details.serial;
       state_.late_batches.clear();
       state_.details.marks.lower_positions_to(kept.offset);
@@ -110,12 +110,14 @@ Async<> PartitionRecovery::check_destination(LogView destination) {
     if (!state_.unconfirmed) co_return;
     auto copies = *state_.unconfirmed;
     copies.mark.epoch = co_await epoch_before(destination, copies.mark.offset);
-    state_.unconfirmed.reset();
-    if (copies.mark.epoch >= 0) co_return marks.add(copies);
+    if (copies.mark.epoch >= 0) {
+      state_.unconfirmed.reset();
+      co_return marks.add(copies);
+    }
   }
-  state_.unconfirmed.reset();
   const auto end = co_await log_end_offset(destination);
   const auto permissions = co_await state_.clusters.destination.topic_permissions(state_.route.to.topic);
+  state_.unconfirmed.reset();  // only now, so that a failed request does not end the check
   const bool can_search = !permissions.lacks(kafka::Permission::read);
   if ((!kept && marks.oldest().position > 0) || !can_search) state_.findings.add(unrepaired_truncation(state_.route));
   ++state_.details.serial;

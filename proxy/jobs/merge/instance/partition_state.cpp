@@ -34,6 +34,9 @@ PartitionStatus PartitionState::status() const {
 
 CommitDetails PartitionState::current_details() const {
   auto current = details;
+  // The position is past that batch, so without its mark the next owner would not notice that it is lost. A stale epoch
+  // can only make it look lost.
+  if (unconfirmed) current.marks.add(*unconfirmed);
   current.is_clean = writer.is_clean();
   // The last owner's form counts until its batches are found.
   current.is_joining =

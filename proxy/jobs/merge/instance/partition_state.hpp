@@ -22,6 +22,7 @@ struct PartitionState {
 
   void forget_position() {
     batches.reset();
+    unconfirmed.reset();
     progress.forget_position();
     is_announced = false;
   }

@@ -365,6 +365,32 @@ TEST_CASE("what an unclean election has lost is copied again, although another p
   CHECK(pair.findings() == Codes{"destination_truncated"});
 }
 
+TEST_CASE("the next owner notices the loss of a batch whose leader epoch the last owner could not confirm") {
+  Merging pair(secured, secured);
+  pair.create_orders();
+  const auto denial = deny(mirror_user, Acl::Operation::read, "orders");
+  pair.b.add_acl(denial);  // so the merge confirms the epoch after each batch
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(10s);
+  const auto end = pair.b.log_end(orders);
+  pair.mirror->faults->decide = [&](const config::HostPort& broker, std::string_view api) {
+    const bool confirms = api == "ListOffsets" && broker.host.starts_with("b-") && pair.b.log_end(orders) > end;
+    return confirms ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  pair.write_batches(pair.a, orders, 1);
+  pair.run_for(20s);
+  REQUIRE(pair.a.committed(pair.group(), orders) == end + 1);
+  pair.mirror.reset();
+  pair.run_for(pair.options().session_timeout + 2s);
+  pair.b.elect_unclean(orders, end);
+  if (GENERATE(false, true)) pair.fill(pair.b, orders, 5);
+  pair.b.remove_acl(denial);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verify_merge().at(0).counts.missing == 0);
+  CHECK(pair.status_codes().contains("destination_truncated"));
+}
+
 TEST_CASE("an unclean election soon after the destination has moved loses nothing, and duplicates only with a doubt") {
   Moving pair;
   pair.write_batches(pair.a, orders, 100);
