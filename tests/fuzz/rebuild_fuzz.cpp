@@ -43,6 +43,14 @@ void repair_crc(std::span<std::byte> records) {
       codec::crc32c(batch.subspan(offsetof(codec::RecordBatchHeader, attributes)));
 }
 
+// The proxy refuses a batch, as for its producer ID, by giving it a base offset and a checksum that no broker accepts.
+bool has_same_refused_records(const Bytes& sent, std::span<std::byte> forwarded) {
+  if (forwarded.size() < sizeof(codec::RecordBatchHeader)) return false;
+  if (codec::load<codec::RecordBatchHeader>(forwarded).base_offset != 1 || consumed_bytes(forwarded)) return false;
+  repair_crc(forwarded);
+  return consumed_bytes(forwarded) == sent;
+}
+
 }  // namespace
 
 // Input: the size of the pieces less one, the version less three, whether the CRCs are repaired, and the body of a
@@ -71,9 +79,12 @@ void rebuild(Input input) {
   require(whole.emptied + (before.size() - after.size()) <= empty, "only empty batches are acknowledged or removed");
   if (before.size() != after.size())
     return require(!before.front().expects_response, "each partition gets its response");
-  for (std::size_t i = 0; i < before.size(); ++i)
-    require(after[i].records.empty() || consumed_bytes(before[i].records) == consumed_bytes(after[i].records),
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    const auto sent = consumed_bytes(before[i].records);
+    require(after[i].records.empty() || sent == consumed_bytes(after[i].records) ||
+                (sent && has_same_refused_records(*sent, after[i].records)),
             "a forwarded batch has the same records, or is still corrupt");
+  }
 }
 
 }  // namespace fuzz
