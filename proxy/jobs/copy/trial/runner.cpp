@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "proxy/base/log.hpp"
 #include "proxy/checks/permissions.hpp"
 
 namespace proxy::trial {
