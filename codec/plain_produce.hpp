@@ -31,9 +31,9 @@ class PlainProduce {
       if (!in_.good() || topic.size > Walker::value_size_max || !on_field(topic)) return false;
       for (; partitions > 0; --partitions) {
         const auto partition = in_.integer<std::int32_t>();
-        const auto records = in_.take(required(length<std::int32_t>()));
-        end_struct();
+        const auto records = read_records();
         if (!in_.good() || !on_records(partition, records)) return false;
+        end_struct();
       }
       end_struct();
     }
@@ -41,10 +41,12 @@ class PlainProduce {
     return in_.good() && in_.remaining() == 0;
   }
 
-  bool is_plain() const {
-    const auto accept = [](const auto&...) { return true; };
-    return PlainProduce(*this).read(accept, accept);
-  }
+  // Where read() has failed because the window ends inside a partition's records.
+  struct CutRecords {
+    std::span<std::byte> arrived;
+    std::size_t size = 0;
+  };
+  const CutRecords& cut_records() const { return cut_records_; }
 
  private:
   // -1: null.
@@ -71,6 +73,12 @@ class PlainProduce {
     return in_.good() && size <= Walker::value_size_max &&
            on_field(Walker::Step{Walker::Step::Kind::field, Role::transactional_id, value, in_.since(begin), size});
   }
+  std::span<std::byte> read_records() {
+    const auto size = required(length<std::int32_t>());
+    if (size > in_.remaining()) [[unlikely]]
+      cut_records_ = {in_.take(in_.remaining()), size};
+    return in_.take(size);
+  }
   Walker::Step read_topic() {
     const bool is_id = version_ >= 13;
     const auto begin = in_.position();
@@ -82,6 +90,7 @@ class PlainProduce {
   Cursor in_;
   Version version_;
   bool is_flexible_;
+  CutRecords cut_records_;
 };
 
 static_assert(produce::request.versions.last == 13, "compare PlainProduce with the new version's fields");

@@ -15,10 +15,12 @@ std::string_view describe(Outcome outcome) {
     case Outcome::is_no_producer_id: return "would be mapped to -1";
     case Outcome::no_salt_left: return "no salt is left for it";
     case Outcome::transactional: return "of a source's transaction";
+    case Outcome::unmarked_transaction: return "of a transaction whose producer id is not the proxy's";
     case Outcome::state_topic: return "into the state topic";
     case Outcome::no_topic_id: return "the topic's id is not known yet";
     case Outcome::no_salt: return "its salt is not written yet";
-    case Outcome::behind_another: return "an earlier batch of its producer comes first";
+    case Outcome::behind_another: return "an earlier batch of its partition comes first";
+    case Outcome::not_rebuilt: return "its request has to be read whole";
     case Outcome::chained_slot_held: return "a chained id whose slot another producer holds";
     case Outcome::not_loaded: return "the state topic has not been read yet";
     case Outcome::not_registered: return "the source is not registered yet";

@@ -22,12 +22,14 @@ enum class Outcome : std::uint8_t {
   is_no_producer_id,  // F(region, pid) is -1, which would make the producer anonymous
   no_salt_left,       // no salt gives it a slot of its own
   transactional,      // of a source's transaction, at a listener with `transactions: refuse`
-  state_topic,        // into the topic that holds the salts, which is not for clients
+  unmarked_transaction,  // in a request with a transactional id, although its producer ID would be negative
+  state_topic,           // into the topic that holds the salts, which is not for clients
 
   // It is deferred: its client is told to try again, for all of this passes by itself.
   no_topic_id,        // the request names the topic, and its id has been asked for
   no_salt,            // its salt is to be claimed and written
-  behind_another,     // an earlier batch of its producer is to come again first
+  behind_another,     // a failed batch of its partition is to come again first
+  not_rebuilt,        // it needs rebuilding, and the beginning of its request had left
   chained_slot_held,  // a chained id whose slot is another identity's
   not_loaded,         // the state topic has not been read to its end
   not_registered,     // no registration of the source has been read in that log partition yet

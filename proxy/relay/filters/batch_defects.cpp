@@ -35,7 +35,14 @@ BatchAdvice advice_for(mapping::Outcome outcome) {
     case no_producer: return {reason, "make the tool keep the source's producer ID, epoch and sequence together"};
     case is_no_producer_id: return {reason, "remove `state: off`, or restart that producer at the source"};
     case no_salt_left: return {reason, "restart that producer at the source, so that it gets another ID"};
-    case transactional: return {reason, declare_transactions};
+    case transactional:
+      return {reason,
+              "set isolation.level=read_committed in the copying tool, and then `transactions: committed` on its "
+              "listener"};
+    case unmarked_transaction:
+      return {reason,
+              "restart that application, so that it gets its producer ID through the proxy. A copying tool must send "
+              "no transactional ID"};
     case state_topic: return {reason, "exclude that topic from the tool's topics"};
     default: return {reason, "the client must use acks=all and retry"};
   }

@@ -37,10 +37,7 @@ inline BatchDefect defect_of(const codec::RecordBatchHeader& batch, std::uint32_
   return batch.has_append_time() ? BatchDefect::append_time : BatchDefect::none;
 }
 
-inline constexpr std::string_view declare_transactions =
-    "set isolation.level=read_committed in the copying tool, and then `transactions: committed` on its listener";
-
-inline constexpr std::string_view set_rebuild = "set `batches: rebuild` on this source's listener";
+inline constexpr std::string_view set_rebuild = "remove `batches: keep` from this source's listener";
 
 struct BatchAdvice {
   std::string_view reason;  // also a label of metrics, so it must not change

@@ -18,6 +18,7 @@ struct BatchPlace {
   std::optional<mapping::TopicId> topic_id;
   PartitionKey key;
   std::uint32_t batch_index = 0;  // within the partition's records
+  std::int64_t base_offset = 0;   // of a request's batch, as the client has sent it
 
   // For people: the name, or the id as Kafka prints it.
   std::string topic() const { return topic_id ? topic_id->text() : topic_name; }

@@ -10,51 +10,32 @@ using mapping::Outcome;
 
 constexpr std::size_t questions_max = 1024;
 
+bool is_chained(const Decision& decision, mapping::ProducerId pid) {
+  return decision.outcome == Outcome::passed && pid != mapping::no_producer_id;
+}
+
 }  // namespace
 
-Collisions::Judgement Collisions::refine(const Decision& decision, const Batch& batch, const BatchPlace& place) {
+Collisions::Judgement Collisions::refine(const Decision& decision, mapping::ProducerId pid, const BatchPlace& place) {
   if (place.topic_id ? shared_.state_topic.is(*place.topic_id) : shared_.state_topic.is(place.topic_name))
     return {{Outcome::state_topic, decision.pid}};
-  auto judgement = judge(decision, batch.pid, place);
-  const auto outcome = judgement.decision.outcome;
-  if (waiting_.is_empty() || is_deferred(outcome) || is_refused(outcome)) return judgement;
-  const WaitingBatches::Producer producer{place.key, batch.pid};
-  if (!waiting_.is_behind_another(producer, {batch.epoch, batch.sequence}, WaitingBatches::Clock::now()))
-    return judgement;
-  return {{Outcome::behind_another, decision.pid}};
+  return judge(decision, pid, place);
 }
 
-bool Collisions::sent(const Judgement& judgement, const Batch& batch, const PartitionKey& partition) {
-  const bool is_waiting = is_deferred(judgement.decision.outcome);
-  if (is_waiting) shared_.topic_ids.need(source_.value, TopicIds::Clock::now());
-  if (is_waiting && !batch.is_answered) lose(judgement);
-  if (!batch.is_answered || (!is_waiting && waiting_.is_empty())) return true;
-  const WaitingBatches::Producer producer{partition, batch.pid};
-  const WaitingBatches::Batch entry{batch.epoch, batch.sequence};
-  if (is_waiting) return waiting_.add(producer, entry, WaitingBatches::Clock::now());
-  waiting_.remove(producer, entry);
-  return true;
+bool Collisions::may_defer(const Decision& decision, mapping::ProducerId pid) const {
+  return is_chained(decision, pid) ? !shared_.state.holds_nothing() : depends_on_state(decision);
 }
 
-void Collisions::lose(const Judgement& judgement) {
-  questions_.clear();  // the broker ends the connection, and would leave them unanswered
-  if (!judgement.work || !shared_.topic_ids.are_known(judgement.work->topic_id, client_)) return;
-  constexpr std::chrono::milliseconds interval{100};
-  const auto now = TopicIds::Clock::now();
-  auto next = shared_.next_unanswered_work.load();
-  const auto then = (now + interval).time_since_epoch().count();
-  if (now.time_since_epoch().count() >= next && shared_.next_unanswered_work.compare_exchange_strong(next, then))
-    request_work(*judgement.work);
+bool Collisions::depends_on_state(const Decision& decision) const {
+  const bool cannot_be_natural = decision.outcome == Outcome::is_no_producer_id || decision.is_possible_alias;
+  return cannot_be_natural || (decision.outcome == Outcome::mapped && !shared_.state.is_undisputed(source_));
 }
 
 // Where a batch is deferred it keeps the id of the decision without memory, a negative one: so the broker does not ask
 // its transaction coordinator about it.
 Collisions::Judgement Collisions::judge(const Decision& decision, mapping::ProducerId pid, const BatchPlace& place) {
-  const bool is_chained = decision.outcome == Outcome::passed && pid != mapping::no_producer_id;
-  if (is_chained) return {{judge_chained(pid, place), decision.pid}};
-  const bool cannot_be_natural = decision.outcome == Outcome::is_no_producer_id || decision.is_possible_alias;
-  const bool is_mapped = decision.outcome == Outcome::mapped || cannot_be_natural;
-  if (!is_mapped || (!cannot_be_natural && shared_.state.is_undisputed(source_))) return {decision};
+  if (is_chained(decision, pid)) return {{judge_chained(pid, place), decision.pid}};
+  if (!depends_on_state(decision)) return {decision};
 
   const auto topic_id = topic_id_of(place);
   if (!topic_id) return {{Outcome::no_topic_id, decision.pid}};
@@ -119,7 +100,7 @@ void Collisions::learn(std::string_view topic_name, const mapping::TopicId& id) 
   if (shared_.state_topic.is(topic_name)) shared_.state_topic.learn(id);
   shared_.topic_names.learn(id, topic_name);
   if (!needs_topic_ids()) return;
-  shared_.topic_ids.learn(topic_name, id, client_, TopicIds::Clock::now());
+  shared_.topic_ids.learn(topic_name, id, TopicIds::Clock::now());
 }
 
 void Collisions::saw_name_alone(std::string_view topic_name) {

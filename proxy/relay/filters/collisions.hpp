@@ -13,7 +13,6 @@
 #include "proxy/base/clock.hpp"
 #include "proxy/relay/filters/batch_place.hpp"
 #include "proxy/relay/filters/topic_ids.hpp"
-#include "proxy/relay/filters/waiting_batches.hpp"
 
 namespace proxy {
 
@@ -28,8 +27,6 @@ struct CollisionContext {
   StateTopicName state_topic;
   TopicIds topic_ids;
   TopicNames topic_names;
-  // Work for batches with acks=0, whose clients nobody vouches for but by their address: ten a second.
-  std::atomic<TopicIds::Clock::rep> next_unanswered_work{0};
 };
 
 // One session's view of collisions: takes what the memoryless mapping says of a batch, and says what it becomes given
@@ -37,38 +34,30 @@ struct CollisionContext {
 //
 // Its invariant: nothing is written for a client that no broker knows. A deferred batch goes to the broker, made
 // refusable; the work on its salt begins with the broker's 87, which shows that the topic and the partition are there
-// and that the client may write to it. A batch that nobody answers (acks=0) is lost then, and the broker ends the
-// connection: the work begins at once if brokers have told of the topic, and told topics to a client at that address.
+// and that the client may write to it. For acks=0, see SaltWait.
 class Collisions {
  public:
-  // `shared` must outlive it. `client`: its IP address.
-  Collisions(CollisionContext& shared, mapping::SourceIndex source, std::string client)
-      : shared_(shared), source_(source), client_(std::move(client)) {}
-  void set_client(std::string client) { client_ = std::move(client); }
+  // `shared` must outlive it.
+  Collisions(CollisionContext& shared, mapping::SourceIndex source) : shared_(shared), source_(source) {}
 
-  struct Batch {
-    mapping::ProducerId pid;
-    std::int16_t epoch;
-    std::int32_t sequence;
-    bool is_answered;
-  };
   struct Judgement {
     mapping::Decision decision;
     std::optional<mapping::Identity> work = {};  // of a deferred batch: to be asked for when a broker has judged it
   };
-  Judgement refine(const mapping::Decision& decision, const Batch& batch, const BatchPlace& place);
+  // `pid`: as the client has sent it.
+  Judgement refine(const mapping::Decision& decision, mapping::ProducerId pid, const BatchPlace& place);
+  // Whether refine() could defer the batch in some partition.
+  bool may_defer(const mapping::Decision& decision, mapping::ProducerId pid) const;
 
   // What the ID of a batch would become now, or no_producer_id if the batch would be refused. It starts no work.
   mapping::ProducerId stored_id(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId pid) const {
     return shared_.state.verdict_for({source_, topic, partition, pid}, now()).mapped;
   }
 
-  // The batch leaves as `judgement` says. False: more wait than are kept in order.
-  bool sent(const Judgement& judgement, const Batch& batch, const PartitionKey& partition);
   void request_work(const mapping::Identity& identity) { shared_.request_work(identity); }
-  // What waits for this partition goes elsewhere.
-  std::size_t held() const { return waiting_.held(); }  // bytes
-  void forget_waiting(const PartitionKey& partition) { waiting_.remove(partition); }
+  // Whether the broker would not have taken a batch for some partition of SaltWait's last probe.
+  bool has_probe_failed() const { return has_probe_failed_; }
+  void note_probe_failed(bool has_failed) { has_probe_failed_ = has_failed; }
 
   // `topic`: its name, or the 16 bytes of its id.
   bool is_state_topic(std::span<const std::byte> topic, bool is_id) const;
@@ -87,10 +76,10 @@ class Collisions {
 
  private:
   Judgement judge(const mapping::Decision& decision, mapping::ProducerId pid, const BatchPlace& place);
+  bool depends_on_state(const mapping::Decision& decision) const;
   std::optional<mapping::TopicId> topic_id_of(const BatchPlace& place);
   mapping::Outcome judge_chained(mapping::ProducerId pid, const BatchPlace& place);
   void ask(std::string_view topic_name);
-  void lose(const Judgement& judgement);
   // Where nobody ever takes a salt, nothing has to be learnt from Metadata answers.
   bool needs_topic_ids() const {
     return !shared_.state.is_undisputed(source_) || shared_.topic_ids.are_needed(source_.value, TopicIds::Clock::now());
@@ -98,7 +87,6 @@ class Collisions {
 
   CollisionContext& shared_;
   mapping::SourceIndex source_;
-  std::string client_;
   mapping::LastHit last_;
   std::string last_topic_;  // whose id is `last_topic_id_`: found without the lock that all threads share
   std::optional<TopicIds::Known> last_topic_id_;
@@ -108,7 +96,7 @@ class Collisions {
   std::map<std::string, TopicIds::Clock::time_point, std::less<>> doubts_;
   std::set<std::string> questions_;
   bool has_asked_for_state_topic_ = false;
-  WaitingBatches waiting_;
+  bool has_probe_failed_ = false;
 };
 
 }  // namespace proxy

@@ -11,11 +11,14 @@
 #include "mapping/state/state.hpp"
 #include "proxy/base/loop_time.hpp"
 #include "proxy/base/memory.hpp"
+#include "proxy/relay/filters/order_rule.hpp"
 #include "proxy/relay/filters/partition_key.hpp"
 #include "proxy/relay/filters/sasl_tokens.hpp"
 #include "proxy/relay/filters/switch/group_rules.hpp"
 
 namespace proxy {
+
+inline constexpr std::int32_t own_correlation_id = -1;  // of the requests that the proxy sends itself
 
 // A partition whose batch was made refusable because it may not leave yet: its INVALID_RECORD (87) is to become the
 // retriable NOT_ENOUGH_REPLICAS (19).
@@ -56,6 +59,7 @@ struct PendingResponse {
   std::vector<PartitionKey> emptied = {};  // of Produce: their batches had no records, so INVALID_RECORD means success
   std::vector<PartitionKey> refusable = {};  // of Produce: the broker must not append their batches
   std::vector<CarriedPartition> carried = {};
+  std::vector<OrderRule::Batch> copies = {};  // of Produce
   std::vector<std::int64_t> stored_ids = {};  // the response to a codec::id_query
 };
 
@@ -91,6 +95,12 @@ class InFlight {
   void add(CarriedPartition partition) {
     queue_.back().carried.push_back(partition);
     charge_.set(charge_.bytes() + sizeof(CarriedPartition));
+  }
+  void add(const OrderRule::Batch& batch) {
+    auto& copies = queue_.back().copies;
+    const auto before = copies.capacity();
+    copies.push_back(batch);
+    charge_.set(charge_.bytes() + (copies.capacity() - before) * sizeof batch);  // not for each: it is an atomic write
   }
   void add_emptied(PartitionKey partition) {
     queue_.back().emptied.push_back(partition);
@@ -137,12 +147,14 @@ class InFlight {
   }
 
   SaslTokens tokens;
+  OrderRule order;
 
  private:
   void forget(const PendingResponse& pending) {
     charge_.set(charge_.bytes() - pending.deferred.size() * sizeof(DeferredPartition) -
                 pending.markers.size() * sizeof(MappedMarker) - pending.carried.size() * sizeof(CarriedPartition) -
                 pending.stored_ids.size() * sizeof(std::int64_t) -
+                pending.copies.capacity() * sizeof(OrderRule::Batch) -
                 (pending.emptied.size() + pending.refusable.size()) * sizeof(PartitionKey));
   }
 

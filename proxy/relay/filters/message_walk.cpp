@@ -26,12 +26,12 @@ void fetch_ahead(std::span<std::byte> window, std::size_t stride) {
 
 }  // namespace
 
-void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint64_t size, const Visitors& visitors) {
+void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint64_t size, const Visitors& visitors,
+                        bool is_plain) {
   part_ = Part::header;
   version_ = version;
   visitors_ = visitors;
-  may_be_plain_ = direction_ == Direction::request && api.request == &codec::produce::request &&
-                  visitors.roles().contain(codec::Role::records);
+  is_plain_ = is_plain;
   if (direction_ == Direction::request) {
     message_ = api.request;
     walker_.restart(codec::headers::request, codec::request_header_version(api, version), size, {});
@@ -42,10 +42,7 @@ void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint
 }
 
 [[gnu::flatten]] StreamTurn MessageWalk::take(Bytes window) {
-  if (std::exchange(may_be_plain_, false) && walker_.left() <= window.size()) {
-    const auto request = window.first(walker_.left());
-    if (codec::PlainProduce(request, version_).is_plain()) return take_plain(request);
-  }
+  if (is_plain_) return take_plain(window.first(walker_.left()));
   auto rest = window;
   for (;;) {
     auto status = StreamStatus::none;
@@ -226,7 +223,7 @@ inline StreamStatus MessageWalk::read_entry(Bytes rest) {
 inline bool MessageWalk::visit(codec::RecordBatchHeader& batch) {
   // A copied batch has its offset at the source, and brokers accept only 0. This must come before the rewriters,
   // because they refuse a batch by giving it another offset.
-  if (direction_ == Direction::request) batch.base_offset = 0;
+  if (direction_ == Direction::request) place_.base_offset = std::exchange(batch.base_offset, 0);
   for (auto* rewriter : visitors_.of_batches()) {
     if (rewriter->on_batch(batch, place_)) continue;
     fail(rewriter->problem(), Fault::Kind::over_limit);

@@ -67,8 +67,9 @@ class MessageWalk {
 
   explicit MessageWalk(Direction direction) : direction_(direction) {}
 
-  // `size`: the bytes behind the frame's head.
-  void begin(const codec::Api& api, codec::Version version, std::uint64_t size, const Visitors& visitors);
+  // `size`: the bytes behind the frame's head. `is_plain`: as ProducePreview says of the next window.
+  void begin(const codec::Api& api, codec::Version version, std::uint64_t size, const Visitors& visitors,
+             bool is_plain = false);
   StreamTurn take(std::span<std::byte> window);
 
   const std::string& problem() const { return problem_; }
@@ -98,7 +99,7 @@ class MessageWalk {
   const codec::Message* message_ = nullptr;
   codec::Version version_ = 0;
   Visitors visitors_;
-  bool may_be_plain_ = false;  // a Produce request of which nothing is read yet
+  bool is_plain_ = false;
   codec::Walker walker_{codec::headers::response, 0, 0};
   std::uint64_t records_left_ = 0;  // bytes of the records field behind the current entry
   std::uint64_t pass_left_ = 0;     // bytes of the current entry or part

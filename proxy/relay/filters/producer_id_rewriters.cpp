@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "codec/frame.hpp"
+#include "proxy/base/loop_time.hpp"
+#include "proxy/relay/filters/copied_batch.hpp"
 #include "proxy/relay/filters/refusal.hpp"
 #include "proxy/relay/filters/response_reader.hpp"
 
@@ -75,40 +77,62 @@ bool ProducerIdRequests::rewrite_id(std::span<std::byte> value) {
 }
 
 bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
-  const bool is_answered = request_->expects_response;
-  const Collisions::Batch facts{{batch.producer_id}, batch.producer_epoch, batch.base_sequence, is_answered};
-  auto decision =
-      setup_.mapper.decide({facts.pid, facts.epoch, facts.sequence, batch.is_transactional(), batch.is_control()});
+  const mapping::ProducerId pid{batch.producer_id};
+  auto& in_flight = setup_.in_flight;
+  const bool is_answered = request_->expects_response && !in_flight.empty();
+  const auto defect = defect_of(batch, place.batch_index);
+  Collisions::Judgement judgement{decide(batch)};
+  if (setup_.collisions != nullptr) judgement = setup_.collisions->refine(judgement.decision, pid, place);
+  auto& decision = judgement.decision;
+  if (decision.outcome != mapping::Outcome::unmarked && !is_refused(decision.outcome) && place.batch_index == 0)
+    keep_order(batch, place, decision.outcome);
+  // Of several batches of a partition the first stands for all.
+  if (is_deferred(decision.outcome) && is_answered &&
+      (in_flight.back().deferred.empty() || in_flight.back().deferred.back().key != place.key))
+    in_flight.add(DeferredPartition{place.key, judgement.work});
+
   // Brokers refuse a whole request that has a transactional batch but no transactional id. They keep no transaction for
   // a negative producer ID, so its bit means nothing to them.
   const bool leaves_transaction = batch.is_transactional() && !has_transactional_id_ && decision.pid.value < 0;
-  // Other refusals keep their reason, except the one that a salt would lift.
-  if (leaves_transaction && setup_.refuses_transactions &&
-      (!is_refused(decision.outcome) || decision.outcome == mapping::Outcome::is_no_producer_id))
-    decision = {mapping::Outcome::transactional, decision.pid};
-  if (setup_.collisions != nullptr) {
-    const auto judgement = setup_.collisions->refine(decision, facts, place);
-    if (!setup_.collisions->sent(judgement, facts, place.key)) return false;
-    decision = judgement.decision;
-    if (auto& in_flight = setup_.in_flight; is_deferred(decision.outcome) && is_answered && !in_flight.empty()) {
-      const auto& deferred = in_flight.back().deferred;  // of several batches of a partition the first stands for all
-      if (deferred.empty() || deferred.back().key != place.key)
-        in_flight.add(DeferredPartition{place.key, judgement.work});
-    }
-  }
   if (is_deferred(decision.outcome) || is_refused(decision.outcome))
-    refuse_batch(batch, place.key, is_answered, setup_.in_flight);
+    refuse_batch(batch, place.key, is_answered, in_flight);
   else if (leaves_transaction)
-    setup_.observer.on_source_transaction(place);
-  if (decision.pid != facts.pid) codec::rewrite_producer_id(batch, decision.pid.value);
+    setup_.observer.on_source_transaction();
+  if (decision.pid != pid) codec::rewrite_producer_id(batch, decision.pid.value);
   if (leaves_transaction) codec::clear_attributes(batch, codec::RecordBatchHeader::transactional_bit);
   // With the source's horizon, the destination would remove tombstones before its own delete.retention.ms.
   if (batch.has_delete_horizon()) codec::clear_attributes(batch, codec::RecordBatchHeader::delete_horizon_bit);
-  if (const auto defect = defect_of(batch, place.batch_index);
-      defect != BatchDefect::none && !is_refused(decision.outcome))
+  if (defect != BatchDefect::none && !is_refused(decision.outcome) && !is_deferred(decision.outcome))
     report(defect, place);
-  setup_.observer.on_batch({decision, facts.pid, place, is_answered});
+  setup_.observer.on_batch({decision, pid, place, request_->expects_response});
   return true;
+}
+
+// No marker ever ends a transaction of a negative producer ID, so consumers would see its aborted records.
+mapping::Decision ProducerIdRequests::decide(const codec::RecordBatchHeader& batch) const {
+  using mapping::Outcome;
+  const auto decision = setup_.mapper.decide(facts_of(batch));
+  // Other refusals keep their reason, except the one that a salt would lift.
+  if (!batch.is_transactional() || decision.pid.value >= 0 ||
+      (is_refused(decision.outcome) && decision.outcome != Outcome::is_no_producer_id))
+    return decision;
+  if (has_transactional_id_) return {Outcome::unmarked_transaction, decision.pid};
+  return setup_.refuses_transactions ? mapping::Decision{Outcome::transactional, decision.pid} : decision;
+}
+
+// Defers a batch that would overtake a failed one, or that needs rebuilding in a request whose size has left.
+void ProducerIdRequests::keep_order(const codec::RecordBatchHeader& batch, const BatchPlace& place,
+                                    mapping::Outcome& outcome) const {
+  auto& in_flight = setup_.in_flight;
+  auto& order = in_flight.order;
+  if (!order.applies() && (is_copy(batch) || place.base_offset != 0)) order.note_copied_batch();
+  if (request_->is_partly_unseen && is_unfit_copy(batch)) outcome = mapping::Outcome::not_rebuilt;
+  // The retry of an empty batch is left out, and so would never be seen here.
+  if (!request_->expects_response || in_flight.empty() || batch.record_count == 0) return;
+  if (!order.applies() && !may_be_copy(batch)) return;
+  const OrderRule::Batch copy{place.key, tag_of(place.base_offset, batch.crc)};
+  if (!order.admits(copy, ready_at) && !is_deferred(outcome)) outcome = mapping::Outcome::behind_another;
+  in_flight.add(copy);
 }
 
 void ProducerIdRequests::on_old_format(const BatchPlace& place) {
@@ -121,8 +145,7 @@ void ProducerIdRequests::report(BatchDefect defect, const BatchPlace& place) con
 }
 
 std::string ProducerIdRequests::problem() const {
-  if (!is_produce()) return fmt::format("markers of more than {} producers of a source", markers_max);
-  return fmt::format("more than {} batches of this connection wait for their salts", WaitingBatches::size_max);
+  return fmt::format("markers of more than {} producers of a source", markers_max);
 }
 
 // ---- Responses
@@ -160,10 +183,9 @@ codec::ErrorCode ProducerIdResponses::edit(const codec::Api& api, const PendingR
                                            WholeResponse& response) {
   if (!pending.emptied.empty())
     if (const auto error = acknowledge_emptied(response.frame(), pending)) return error;
-  if (setup_.collisions == nullptr) return {};
   if (!pending.deferred.empty())
-    if (const auto error = retry_deferred(response.frame(), pending, *setup_.collisions)) return error;
-  if (api.response != &codec::metadata::response) return {};
+    if (const auto error = retry_deferred(response.frame(), pending, setup_.collisions)) return error;
+  if (setup_.collisions == nullptr || api.response != &codec::metadata::response) return {};
   return learn_topics(response.frame(), pending, *setup_.collisions);
 }
 

@@ -11,7 +11,7 @@ namespace proxy {
 bool changes_topics(const codec::Api& api);
 
 // Maps the producer ids of a source and removes the mark from the destination's own. It also keeps clients from the
-// state topic, and defers the batches that need a salt.
+// state topic, and defers the batches that need a salt or would overtake another.
 class ProducerIdRequests final : public RequestRewriter {
  public:
   static constexpr std::size_t markers_max = 4096;  // ids of sources in one WriteTxnMarkers request
@@ -26,6 +26,8 @@ class ProducerIdRequests final : public RequestRewriter {
 
  private:
   bool is_produce() const { return request_->api->request == &codec::produce::request; }
+  mapping::Decision decide(const codec::RecordBatchHeader& batch) const;
+  void keep_order(const codec::RecordBatchHeader& batch, const BatchPlace& place, mapping::Outcome& outcome) const;
   bool rewrite_id(std::span<std::byte> value);
   void report(BatchDefect defect, const BatchPlace& place) const;
   void make_empty(const codec::Walker::Step& null_records) const;

@@ -7,6 +7,7 @@
 
 #include "codec/api_names.hpp"
 #include "codec/listener_query.hpp"
+#include "proxy/base/loop_time.hpp"
 #include "proxy/relay/filters/switch/gate_rules.hpp"
 
 namespace proxy {
@@ -20,6 +21,10 @@ constexpr std::uint32_t request_size_min = sizeof(RequestHead) - codec::frame_pr
 bool has_topic_ids(const RequestHead& head) {
   return (head.api_key == codec::produce::request.api_key && head.api_version >= 13) ||
          (head.api_key == codec::delete_topics::request.api_key && head.api_version >= 6);
+}
+
+bool is_listener_query(const RequestHead& head) {
+  return head.api_version == codec::listener_query::version && head.api_key == codec::listener_query::response.api_key;
 }
 
 bool is_id_query(const RequestHead& head) {
@@ -164,17 +169,18 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   obstacle_ = find_obstacle();
   if (obstacle_ != Obstacle::none) return Status::full;
   if (is_id_query(head_) && rest.size() < frame_size) return Status::more;
-  frame_left_ = frame_size;
-  if (groups_ != nullptr && groups_->edits_request(head_.api_key) && !is_answered_locally()) {
-    request_ = {};
-    part_ = Part::whole;
-  } else if (setup_.rebuilds_batches && must_buffer_produce(rest)) {
-    request_ = {};
-    produce_ = std::make_unique<rebuild::BufferedProduce>(setup_, frame_size);
-    part_ = Part::rebuild;
-  } else if (route() == Status::fault) {
-    return Status::fault;
+  if (head_.api_key == codec::produce::request.api_key) {
+    if (const auto status = begin_produce(rest); status != Status::none) return status;
+  } else {
+    frame_left_ = frame_size;
+    if (groups_ != nullptr && groups_->edits_request(head_.api_key) && !is_answered_locally()) {
+      request_ = {};
+      part_ = Part::whole;
+    } else if (route() == Status::fault) {
+      return Status::fault;
+    }
   }
+  if (is_listener_query(head_)) setup_.in_flight.order.note_merge();
   if (is_id_query(head_))
     for (const auto& producer : codec::id_query::producers_in(rest.first(frame_size).subspan(sizeof(RequestHead))))
       setup_.in_flight.add_stored_id(stored_id(setup_, producer));
@@ -203,13 +209,41 @@ RequestStream::Status RequestStream::read_whole(Bytes rest, Sink& out) {
   return Status::none;
 }
 
-// A request that has arrived whole and needs nothing is forwarded from the window. Before version 3, brokers check
-// too little to refuse a partition without a batch.
-bool RequestStream::must_buffer_produce(Bytes rest) const {
-  if (head_.api_key != codec::produce::request.api_key || head_.api_version < 3) return false;
-  if (rest.size() < frame_left_) return true;
-  const auto candidates = rebuild::find_candidates(rest.first(frame_left_));
-  return !candidates || !candidates->empty();
+RequestStream::Status RequestStream::begin_produce(Bytes rest) {
+  auto& order = setup_.in_flight.order;
+  const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
+  const auto preview = order.must_wait() ? ProducePreview() : preview_produce(rest, setup_);
+  if (preview.has_copy) order.note_copied_batch();
+  if (order.must_wait()) {
+    obstacle_ = Obstacle::order;
+    return Status::full;
+  }
+  if (!preview.has_records && rest.size() < std::min(frame_size, ProducePreview::prefix_size)) return Status::more;
+  frame_left_ = frame_size;
+  if (order.is_overfull())
+    return fail(fmt::format("more than {} failed batches of this connection wait for their retries: see the errors "
+                            "that its client has got",
+                            OrderRule::failed_max),
+                Fault::Kind::over_limit);
+  if (must_buffer(preview)) {
+    request_ = {};
+    produce_ = std::make_unique<rebuild::BufferedProduce>(setup_, frame_size);
+    part_ = Part::rebuild;
+    return Status::none;
+  }
+  const auto status = route(preview.is_plain);
+  request_.is_partly_unseen = setup_.rebuilds_batches && head_.api_version >= 3 && !preview.is_complete;
+  return status;
+}
+
+// Ordinary producers stream, and so does a request whose batches have all shown that they need nothing. Before version
+// 3, brokers check too little to refuse a partition without a batch.
+bool RequestStream::must_buffer(const ProducePreview& preview) const {
+  if (head_.api_version < 3) return false;
+  const bool is_copying = setup_.in_flight.order.applies();
+  const bool may_hide_copies = !preview.is_complete && (is_copying || !preview.has_records);
+  if (setup_.rebuilds_batches && (preview.has_unfit_copy || may_hide_copies)) return true;
+  return is_copying && preview.may_need_salt;
 }
 
 RequestStream::Status RequestStream::rebuild_produce(Bytes rest, Sink& out, std::size_t& allowance) {
@@ -224,6 +258,11 @@ RequestStream::Status RequestStream::rebuild_produce(Bytes rest, Sink& out, std:
     case failed: return fail(produce_->fault().reason, produce_->fault().kind);
     case done: break;
   }
+  if (preview_produce(produce_->frame_as_sent(), setup_).may_need_salt) {
+    if (!salt_wait_) salt_wait_ = std::make_unique<SaltWait>();
+    if (!salt_wait_->is_over(produce_->frame_as_sent(), setup_, out, ready_at)) return Status::busy;
+  }
+  salt_wait_.reset();
   auto frame = produce_->take_frame();
   const auto emptied = produce_->emptied();
   produce_.reset();
@@ -235,7 +274,8 @@ RequestStream::Status RequestStream::forward(std::vector<std::byte> frame, Sink&
                                              std::span<const std::size_t> emptied) {
   head_ = codec::load<RequestHead>(frame);
   frame_left_ = frame.size();
-  if (route() == Status::fault) return Status::fault;
+  const bool is_plain = head_.api_key == codec::produce::request.api_key && preview_produce(frame, setup_).is_plain;
+  if (route(is_plain) == Status::fault) return Status::fault;
   if (part_ == Part::walk && walk_->take(Bytes(frame).subspan(sizeof(RequestHead))).status != Status::none)
     return fail(walk_->problem(), walk_->problem_kind());
   // Only now are the topics named as the broker's response will name them.
@@ -305,7 +345,7 @@ RequestStream::Status RequestStream::read_token(Bytes rest) {
 }
 
 // Decides by a request's head how its bytes are treated and whether a response is expected.
-RequestStream::Status RequestStream::route() {
+RequestStream::Status RequestStream::route(bool is_plain) {
   const auto* api = setup_.apis.find(head_.api_key);
   request_ = {api, head_.api_version};
   is_authenticating_ = is_sasl(head_.api_key);
@@ -332,7 +372,7 @@ RequestStream::Status RequestStream::route() {
   if (!visitors.roles().contain(codec::Role::acks)) expect_response(false);
   if (api->key == codec::api("SaslHandshake") && request_.version == 0) setup_.in_flight.tokens.expect_answer();
   if (!walk_) walk_ = std::make_unique<MessageWalk>(Direction::request);
-  walk_->begin(*api, request_.version, frame_left_ - sizeof(RequestHead), visitors);
+  walk_->begin(*api, request_.version, frame_left_ - sizeof(RequestHead), visitors, is_plain);
   part_ = Part::walk;
   return Status::none;
 }
@@ -375,6 +415,7 @@ void RequestStream::consume(std::size_t size) {
 
 void RequestStream::expect_response(bool is_local) {
   request_.expects_response = true;
+  if (head_.api_key == codec::produce::request.api_key) setup_.in_flight.order.note_request();
   setup_.in_flight.push({.correlation_id = head_.correlation_id,
                          .api_key = head_.api_key,
                          .version = head_.api_version,
@@ -384,6 +425,7 @@ void RequestStream::expect_response(bool is_local) {
 
 void RequestStream::forget_incomplete() {
   produce_.reset();
+  salt_wait_.reset();
   // The last one in the queue, unless its answer has left, or begun to, before it came in whole.
   if (part_ == Part::head || !request_.expects_response || setup_.in_flight.empty()) return;
   setup_.in_flight.pop_back();

@@ -11,7 +11,9 @@
 #include "proxy/kafka/net/sink.hpp"
 #include "proxy/relay/filters/fault.hpp"
 #include "proxy/relay/filters/message_walk.hpp"
+#include "proxy/relay/filters/produce_preview.hpp"
 #include "proxy/relay/filters/rebuild/buffered_produce.hpp"
+#include "proxy/relay/filters/salt_wait.hpp"
 #include "proxy/relay/filters/stream_setup.hpp"
 #include "proxy/relay/filters/switch/group_rewriter.hpp"
 
@@ -20,7 +22,7 @@ namespace proxy {
 // The frames from a client to its broker, without I/O. Bytes come in windows that are cut anywhere, and what may go on
 // is handed to a sink. It tells requests from SASL tokens, obeys the gate, keeps the queue of requests in flight, and
 // walks the requests that a rewriter asks for. It buffers only some of a group's requests, and Produce requests with
-// `batches: rebuild`. What it cannot decide upon yet stays with the caller.
+// copied batches that may need rebuilding or cannot be retried. What it cannot decide upon yet stays with the caller.
 class RequestStream final : private RequestRewriter {
  public:
   using Status = StreamStatus;
@@ -54,7 +56,9 @@ class RequestStream final : private RequestRewriter {
   bool has_sent_unanswered() const { return has_sent_unanswered_; }
   bool is_at_frame_boundary() const { return part_ == Part::head; }
   // Whether a request of the proxy's own may follow here: brokers refuse all others while a client logs in.
-  bool may_interject() const { return part_ == Part::head && !is_authenticating_ && !needs_login_; }
+  bool may_interject() const { return salt_wait_ || (part_ == Part::head && !is_authenticating_ && !needs_login_); }
+  // The next frame is a Produce request that waits for the previous one's response.
+  bool awaits_produce_response() const { return obstacle_ == Obstacle::order && setup_.in_flight.order.must_wait(); }
   // The next frame can be judged once the session's request for topic ids has its response.
   bool awaits_state_topic() const { return obstacle_ == Obstacle::state_topic; }
   // The next frame waits for the gate.
@@ -67,14 +71,17 @@ class RequestStream final : private RequestRewriter {
   std::size_t held() const { return charge_.bytes() + (produce_ ? produce_->held() : 0); }
   // Null unless such a request is being buffered or rebuilt.
   const rebuild::BufferedProduce* buffered_produce() const { return produce_.get(); }
+  // Null unless that request waits for its salts.
+  const SaltWait* salt_wait() const { return salt_wait_.get(); }
   const Fault& fault() const { return fault_; }
 
  private:
   enum class Part : std::uint8_t { head, whole, rebuild, walk, pass, drop };
-  enum class Obstacle : std::uint8_t { none, state_topic, gate, login, cluster_id };
+  enum class Obstacle : std::uint8_t { none, state_topic, gate, login, cluster_id, order };
   using Bytes = std::span<std::byte>;
 
   Status read_head(Bytes rest);
+  Status begin_produce(Bytes rest);
   Status read_token(Bytes rest);
   Status read_whole(Bytes rest, Sink& out);
   Status rebuild_produce(Bytes rest, Sink& out, std::size_t& allowance);
@@ -83,11 +90,11 @@ class RequestStream final : private RequestRewriter {
   Status pass(Bytes rest);
 
   bool is_sane(std::span<const std::byte> bytes);
-  bool must_buffer_produce(Bytes rest) const;
+  bool must_buffer(const ProducePreview& preview) const;
   bool is_gated() const;
   bool is_answered_locally() const;
   Obstacle find_obstacle();
-  Status route();
+  Status route(bool is_plain = false);
   void consume(std::size_t size);
   void expect_response(bool is_local);
   Status fail(std::string reason, Fault::Kind kind = Fault::Kind::malformed);
@@ -116,6 +123,7 @@ class RequestStream final : private RequestRewriter {
   std::unique_ptr<MessageWalk> walk_;  // only within a turn or a frame, because most connections are idle
   std::size_t consumed_ = 0;           // in this turn
   std::unique_ptr<rebuild::BufferedProduce> produce_;
+  std::unique_ptr<SaltWait> salt_wait_;
   Fault fault_;
 };
 

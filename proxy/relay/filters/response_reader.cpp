@@ -4,6 +4,7 @@
 #include <string>
 
 #include "codec/walk.hpp"
+#include "proxy/relay/filters/produce_errors.hpp"
 
 namespace proxy {
 namespace {
@@ -14,9 +15,6 @@ using codec::Code;
 using codec::Role;
 using codec::Walker;
 
-// Unknown topic, not the leader, fenced leader epoch, unknown topic id: the client turns to another broker, or to none.
-constexpr Code elsewhere[] = {Code::unknown_topic_or_partition, Code::not_leader_or_follower, Code::fenced_leader_epoch,
-                              Code::unknown_topic_id};
 constexpr codec::Version topic_ids_since = 10;  // of Metadata
 
 std::string text_of(Bytes bytes) {
@@ -58,16 +56,16 @@ codec::ErrorCode unify_refusals(Bytes frame, const PendingResponse& pending, Tra
   });
 }
 
-codec::ErrorCode retry_deferred(Bytes frame, const PendingResponse& pending, Collisions& collisions) {
+codec::ErrorCode retry_deferred(Bytes frame, const PendingResponse& pending, Collisions* collisions) {
   return walk_partitions(frame, pending, [&](const BatchPlace& place, Bytes error_code) {
     const auto key = place.key;
     const auto deferred = std::ranges::lower_bound(pending.deferred, key, {}, &DeferredPartition::key);
     if (deferred == pending.deferred.end() || deferred->key != key) return;
     const auto code = codec::load_code(error_code);
-    if (std::ranges::find(elsewhere, code) != std::end(elsewhere)) collisions.forget_waiting(key);
+    if (pending.is_own && code != Code::invalid_record) collisions->note_probe_failed(true);
     if (code != Code::invalid_record) return;
     codec::store_code(error_code, Code::not_enough_replicas);
-    if (deferred->work) collisions.request_work(*deferred->work);
+    if (deferred->work) collisions->request_work(*deferred->work);
   });
 }
 
@@ -78,14 +76,19 @@ codec::ErrorCode acknowledge_emptied(Bytes frame, const PendingResponse& pending
   });
 }
 
-void report_produce_errors(Bytes frame, const PendingResponse& pending, TrafficObserver& observer) {
+std::vector<PartitionKey> read_produce_errors(Bytes frame, const PendingResponse& pending, TrafficObserver& observer) {
+  std::vector<PartitionKey> retriable;
   codec::ProduceErrors(frame, pending.version).for_each([&](const codec::ProduceError& error) {
     const PartitionKey key{PartitionKey::hash(error.topic), error.partition};
-    const bool is_provoked = std::ranges::binary_search(pending.deferred, key, {}, &DeferredPartition::key) ||
-                             std::ranges::binary_search(pending.emptied, key) ||
+    const bool is_deferred = std::ranges::binary_search(pending.deferred, key, {}, &DeferredPartition::key);
+    const bool is_provoked = is_deferred || std::ranges::binary_search(pending.emptied, key) ||
                              std::ranges::binary_search(pending.carried, key, {}, &CarriedPartition::key);
     if (error.code != Code::invalid_record || !is_provoked) observer.on_produce_error(error);
+    if (!produce_errors::is_lasting(error.code) || (error.code == Code::invalid_record && is_deferred))
+      retriable.push_back(key);
   });
+  std::ranges::sort(retriable);
+  return retriable;
 }
 
 codec::Result<std::int16_t> read_error_code(Bytes frame, const PendingResponse& pending) {

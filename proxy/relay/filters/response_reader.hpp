@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "codec/error.hpp"
 #include "proxy/relay/filters/collisions.hpp"
@@ -17,17 +18,18 @@ codec::ErrorCode unify_refusals(std::span<std::byte> frame, const PendingRespons
 
 // In a whole Produce response: the error of each deferred partition that the broker has refused (INVALID_RECORD, 87)
 // becomes NOT_ENOUGH_REPLICAS (19), which every client takes for "try again", and the work on its salt begins. Other
-// errors stay; after one that sends the client elsewhere its batches are not waited for here.
-// `pending.deferred` must be in order.
-codec::ErrorCode retry_deferred(std::span<std::byte> frame, const PendingResponse& pending, Collisions& collisions);
+// errors stay. `pending.deferred` must be in order. `collisions` is null with `state: off`.
+codec::ErrorCode retry_deferred(std::span<std::byte> frame, const PendingResponse& pending, Collisions* collisions);
 
 // In a whole Produce response: each partition of `pending.emptied`, which must be in order, gets success instead of
 // INVALID_RECORD. It keeps the base offset -1 that brokers send with that error.
 codec::ErrorCode acknowledge_emptied(std::span<std::byte> frame, const PendingResponse& pending);
 
 // In a whole Produce response, before it is edited further: tells `observer` the broker's errors, except for each
-// INVALID_RECORD that the proxy has provoked in order to replace it. The lists of `pending` must be in order.
-void report_produce_errors(std::span<std::byte> frame, const PendingResponse& pending, TrafficObserver& observer);
+// INVALID_RECORD that the proxy has provoked in order to replace it. Returns the partitions whose batches the client
+// will retry, in ascending order. The lists of `pending` must be in order.
+std::vector<PartitionKey> read_produce_errors(std::span<std::byte> frame, const PendingResponse& pending,
+                                              TrafficObserver& observer);
 
 // The one error code of a whole response.
 codec::Result<std::int16_t> read_error_code(std::span<std::byte> frame, const PendingResponse& pending);

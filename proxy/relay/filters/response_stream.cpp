@@ -9,6 +9,7 @@
 #include "codec/group_frames.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/writer.hpp"
+#include "proxy/base/loop_time.hpp"
 #include "proxy/relay/filters/response_reader.hpp"
 #include "proxy/relay/filters/switch/gate_rules.hpp"
 
@@ -204,7 +205,10 @@ ResponseStream::Status ResponseStream::rewrite_whole(Bytes frame, Sink& out, boo
   WholeResponse response(frame);
   if (!pending_->refusable.empty() || !pending_->emptied.empty())
     if (const auto error = unify_refusals(frame, *pending_, setup_.observer)) return fail(error.message());
-  if (is_produce(*pending_)) report_produce_errors(frame, *pending_, setup_.observer);
+  if (is_produce(*pending_)) {
+    const auto retriable = read_produce_errors(frame, *pending_, setup_.observer);
+    if (!pending_->is_own) setup_.in_flight.order.note_response(pending_->copies, retriable, ready_at);
+  }
   if (needs_edits())
     for (auto* rewriter : rewriters_)
       if (const auto error = rewriter != nullptr ? rewriter->edit(*api_, *pending_, response) : codec::ErrorCode())
@@ -247,7 +251,7 @@ ResponseStream::Status ResponseStream::pass(Bytes rest, Sink& out) {
 
 void ResponseStream::end_frame(Sink& out) {
   part_ = Part::head;
-  if (!pending_->is_token) setup_.observer.on_response(pending_->size + frame_size_);
+  if (!pending_->is_token && !pending_->is_own) setup_.observer.on_response(pending_->size + frame_size_);
   pending_.reset();
   answer_local(out);
 }

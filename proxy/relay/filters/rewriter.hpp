@@ -31,6 +31,7 @@ struct CurrentRequest {
   const codec::Api* api = nullptr;
   codec::Version version = -1;
   bool expects_response = false;  // it is the last one in flight, unless its response has come already
+  bool is_partly_unseen = false;  // of Produce: it is forwarded although a later batch may need rebuilding
 };
 
 class RequestRewriter : public Rewriter {

@@ -23,8 +23,7 @@ std::optional<TopicIds::Known> TopicIds::find(std::string_view name, Clock::time
   return at->second;
 }
 
-void TopicIds::learn(std::string_view name, const mapping::TopicId& id, const std::string& client,
-                     Clock::time_point now) {
+void TopicIds::learn(std::string_view name, const mapping::TopicId& id, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
   if (known_.size() >= full_at_) {
     std::erase_if(known_, [&](const auto& entry) { return now - entry.second.since > fresh; });
@@ -33,20 +32,11 @@ void TopicIds::learn(std::string_view name, const mapping::TopicId& id, const st
   auto& known = known_[std::string(name)];
   if (known.id != id) changes_.fetch_add(1, std::memory_order_release);
   known = {id, now};
-  if (ids_.size() >= size_max) ids_.clear();
-  ids_.insert(id);
-  if (clients_.size() >= size_max) clients_.clear();
-  clients_.insert(client);
 }
 
 void TopicIds::forget(std::string_view name) {
   const std::lock_guard lock(mutex_);
   if (known_.erase(std::string(name)) > 0) changes_.fetch_add(1, std::memory_order_release);
-}
-
-bool TopicIds::are_known(const mapping::TopicId& id, const std::string& client) const {
-  const std::lock_guard lock(mutex_);
-  return ids_.contains(id) && clients_.contains(client);
 }
 
 void TopicNames::learn(const mapping::TopicId& id, std::string_view name) {

@@ -6,7 +6,6 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -26,7 +25,7 @@ class TopicIds {
   // unknown after all of it. So long a client that writes by name can be taken for the old topic's, if no client is
   // told that the topic is gone.
   static constexpr std::chrono::seconds fresh{5};
-  static constexpr std::size_t size_max = 100'000;  // of topics, and of clients
+  static constexpr std::size_t size_max = 100'000;  // of topics
   static constexpr std::chrono::minutes needed_for{10};
   static constexpr std::size_t sources_max = 256;  // with a need of their own; beyond, some share one
 
@@ -45,11 +44,8 @@ class TopicIds {
   }
 
   std::optional<Known> find(std::string_view name, Clock::time_point now) const;
-  // `client`: the IP address that a broker has told it to.
-  void learn(std::string_view name, const mapping::TopicId& id, const std::string& client, Clock::time_point now);
+  void learn(std::string_view name, const mapping::TopicId& id, Clock::time_point now);
   void forget(std::string_view name);
-  // Whether brokers know both: the topic, and clients at that address.
-  bool are_known(const mapping::TopicId& id, const std::string& client) const;
   // Another number after a topic was found to have another id or none: what was found before may be wrong.
   std::uint64_t changes() const { return changes_.load(std::memory_order_acquire); }
 
@@ -57,8 +53,6 @@ class TopicIds {
   mutable std::mutex mutex_;
   std::unordered_map<std::string, Known> known_;
   std::size_t full_at_ = size_max;  // of `known_`: then stale ones are looked for
-  std::set<mapping::TopicId> ids_;  // of `known_`, and of some before
-  std::set<std::string> clients_;
   std::atomic<std::uint64_t> changes_ = 0;
   std::array<std::atomic<Clock::rep>, sources_max> needed_until_{};
 };

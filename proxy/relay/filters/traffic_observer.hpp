@@ -36,7 +36,7 @@ class TrafficObserver {
   virtual void on_answer(const PendingResponse&) {}  // it begins
   virtual void on_batch(const BatchEvent&) {}
   virtual void on_defect(BatchDefect, const BatchPlace&) {}
-  virtual void on_source_transaction(const BatchPlace&) {}  // its batch is forwarded as an ordinary one
+  virtual void on_source_transaction() {}  // its batch is forwarded as an ordinary one
   virtual void on_rebuilt_batch() {}
   virtual void on_empty_batch() {}  // it is left out
   virtual void on_null_records() {}

@@ -66,9 +66,8 @@ struct SourceContext {
   std::unique_ptr<LoggedOnce> aliases = std::make_unique<LoggedOnce>();         // producer ids past 31 bits
   std::unique_ptr<LoggedOnce> shared_regions = std::make_unique<LoggedOnce>();  // of chained ids
   std::unique_ptr<LoggedOnce> left_out_nodes = std::make_unique<LoggedOnce>();
-  std::unique_ptr<LoggedOnce> proxies_behind = std::make_unique<LoggedOnce>();        // 0: another mirrorpid is there
-  std::unique_ptr<LoggedOnce> append_time_topics = std::make_unique<LoggedOnce>();    // hashes
-  std::unique_ptr<LoggedOnce> transactional_topics = std::make_unique<LoggedOnce>();  // hashes
+  std::unique_ptr<LoggedOnce> proxies_behind = std::make_unique<LoggedOnce>();      // 0: another mirrorpid is there
+  std::unique_ptr<LoggedOnce> append_time_topics = std::make_unique<LoggedOnce>();  // hashes
 };
 
 // Whether it is one of the balancers that say whose connection it is.

@@ -7,7 +7,7 @@
 #include "codec/api_names.hpp"
 #include "proxy/relay/filters/batch_defects.hpp"
 #include "proxy/relay/filters/collisions.hpp"
-#include "proxy/relay/session/produce_errors.hpp"
+#include "proxy/relay/filters/produce_errors.hpp"
 #include "proxy/relay/session/tally.hpp"
 
 namespace proxy {

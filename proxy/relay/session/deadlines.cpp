@@ -25,7 +25,8 @@ bool Session::is_abandoned(Clock::time_point now) {
   if (now - waiting_since_ < thread_.server.config.limits.drain_timeout) return false;
   // The end of a client that is not read comes behind all that it had still to send, which may be more than the kernel
   // takes.
-  if ((!to_broker_->is_empty() || in_flight_.full()) && now - waiting_since_ >= broker_pause_max) return true;
+  const bool is_unread = !to_broker_->is_empty() || in_flight_.full() || requests_.awaits_produce_response();
+  if (is_unread && now - waiting_since_ >= broker_pause_max) return true;
   return client_.has_peer_ended() || broker_->has_peer_ended();
 }
 
@@ -59,7 +60,7 @@ bool Session::delays_rebuilds(Clock::time_point now) {
 
 std::size_t Session::held() const {
   return to_client_.size() + (to_broker_ ? to_broker_->size() : 0) + requests_.held() + responses_.held() +
-         in_flight_.held() + (collisions_ ? collisions_->held() : 0) + from_client_.held() + from_broker_.held();
+         in_flight_.held() + in_flight_.order.held() + from_client_.held() + from_broker_.held();
 }
 
 bool Session::is_holding_since(Clock::time_point then) const {

@@ -58,13 +58,12 @@ void Session::note_pauses(Clock::time_point now) {
   if (request == nullptr) return;
   const auto late = request->waited(now) - std::chrono::seconds(1);
   if (late >= Clock::duration() && late < std::chrono::microseconds(thread_.since_tick))
-    thread_.memory_waits.write(log::Level::warn, "a request waits for memory",
-                               {{"source", listener_.source.name},
-                                {"peer", peer()},
-                                {"requests_ahead", std::to_string(request->place_in_queue())},
-                                {"remedy",
-                                 "with `batches: rebuild`, raise `limits.memory_max` to four requests for each "
-                                 "connection that sends"}});
+    thread_.memory_waits.write(
+        log::Level::warn, "a request waits for memory",
+        {{"source", listener_.source.name},
+         {"peer", peer()},
+         {"requests_ahead", std::to_string(request->place_in_queue())},
+         {"remedy", "raise `limits.memory_max` to four requests for each connection of a copying tool"}});
 }
 
 void Session::on_response(std::uint64_t exchanged) {
@@ -174,10 +173,9 @@ void Session::on_id(IdEvent event, mapping::ProducerId pid) {
   if (is_refused(outcome))
     tell(thread_.refusals, log::Level::warn, batch_refused);
   else if (event.is_answered)
-    tell(thread_.deferrals, log::Level::debug, "batch deferred: the client is told to retry until its salt is written");
+    tell(thread_.deferrals, log::Level::debug, "batch deferred: the client is told to retry");
   else
-    tell(thread_.deferrals, log::Level::warn,
-         "batch with acks=0 lost: it needs a salt, and its client cannot be told to retry");
+    tell(thread_.deferrals, log::Level::warn, "batch with acks=0 lost: its client cannot be told to retry");
 }
 
 void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
@@ -199,18 +197,6 @@ void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
                                  {"topic", place.topic()},
                                  {"partition", std::to_string(place.key.partition)},
                                  {"remedy", std::string(advice.remedy)}});
-}
-
-void Session::on_source_transaction(const BatchPlace& place) {
-  counters_.batches_transactional.add();
-  if (listener_.source.config.transactions != config::Transactions::undeclared ||
-      !listener_.source.transactional_topics->is_new(static_cast<std::int64_t>(place.key.topic)))
-    return;
-  log::warn("transactional batches are forwarded: consumers get aborted records unless the tool leaves them out",
-            {{"source", listener_.source.name},
-             {"peer", peer()},
-             {"topic", place.topic()},
-             {"remedy", std::string(declare_transactions)}});
 }
 
 void Session::on_refusal_ignored(const BatchPlace& place) {

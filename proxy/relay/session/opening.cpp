@@ -51,7 +51,6 @@ asio::awaitable<bool> Session::hear_balancer() {
   clear_deadline();
   // Who speaks for himself, or for he does not know whom, is judged as himself.
   if (header.ends()) ends_ = *header.ends();
-  if (collisions_) collisions_->set_client(ends_.client.address().to_string());
   const auto admitted = thread_.server.admission.admit_client(admitted_, address_of(ends_.client));
   if (!admitted) log_refused_connection(admitted.error().reason);
   co_return admitted.has_value();

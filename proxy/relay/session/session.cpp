@@ -25,9 +25,9 @@ bool is_quick(std::int16_t api_key) {
          api_key == codec::api("ApiVersions");
 }
 
-std::optional<Collisions> make_collisions(const ServerContext& server, const SourceContext& source, const Ends& ends) {
+std::optional<Collisions> make_collisions(const ServerContext& server, const SourceContext& source) {
   if (server.collisions == nullptr) return std::nullopt;
-  return Collisions(*server.collisions, source.state_index, ends.client.address().to_string());
+  return Collisions(*server.collisions, source.state_index);
 }
 
 Collisions* pointer_to(std::optional<Collisions>& collisions) {
@@ -52,7 +52,7 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       admitted_(std::move(place)),
       user_(listener.source.config.identify ? std::make_unique<SessionUser>() : nullptr),
       in_flight_(thread.server.config.limits.in_flight_max),
-      collisions_(make_collisions(thread.server, listener.source, ends_)),
+      collisions_(make_collisions(thread.server, listener.source)),
       route_(thread.route),
       pipeline_({listener.source.mapper, listener.source.advertise, in_flight_, *this,
                  thread.server.config.limits.frame_size_max, pointer_to(collisions_), listener.source.denied_apis,
@@ -146,7 +146,7 @@ Task Session::pump_requests() {
       if (turn.status == RequestStream::Status::full)
         co_await wait_for_room();
       else
-        co_await wait_for_memory_share();
+        co_await wait_for_buffered_request();
       co_await Operation([this](auto done) { asio::post(client_.socket().get_executor(), done); });  // others' turn
       if (!thread_.has_lease()) co_await wait_for_lease();
       if (is_over()) co_return;
@@ -269,7 +269,7 @@ Task Session::flush(Outbox& outbox, Stream& stream) {
 Task Session::wait_for_room() {
   const auto is_blocked = [this] {
     return in_flight_.full() || (requests_.awaits_state_topic() && in_flight_.has_own()) || requests_.is_held() ||
-           requests_.awaits_session();
+           requests_.awaits_session() || requests_.awaits_produce_response();
   };
   if (requests_.awaits_session()) room_.cancel();  // run() sends its requests
   awaits_room_ = true;
@@ -298,8 +298,14 @@ Task Session::wait_for_memory() {
   awaits_memory_ = false;
 }
 
-// The queue is shared with other threads, so a session polls. Near its front it does so more often.
-Task Session::wait_for_memory_share() {
+// Salts and the queue for memory are shared with other threads, so a session polls. Near the queue's front it does so
+// more often.
+Task Session::wait_for_buffered_request() {
+  if (const auto* salts = requests_.salt_wait()) {
+    asio::steady_timer pause(client_.socket().get_executor(), salts->pause());
+    co_await Operation([&](auto done) { pause.async_wait(done); });
+    co_return;
+  }
   const auto& request = *requests_.buffered_produce();
   if (request.state() != rebuild::BufferedProduce::State::awaiting_memory) co_return;
   const auto delay = std::chrono::milliseconds(std::min<std::size_t>(request.place_in_queue(), 100));
@@ -312,7 +318,6 @@ Task Session::wait_for_memory_share() {
 
 void Session::ask_for_topic_ids() {
   constexpr std::int16_t metadata = codec::api("Metadata"), version = 11;  // of brokers from 2.8 on
-  constexpr std::int32_t correlation_id = -1;
   if (!collisions_ || collisions_->questions().empty() || in_flight_.has_own()) return;
   const auto now = Clock::now();
   // A topic that does not exist is asked for as long as its batch comes again.
@@ -320,12 +325,12 @@ void Session::ask_for_topic_ids() {
   next_question_ = now + question_interval;
   const auto names = collisions_->take_questions();
   codec::Writer out(true);
-  out.integer(metadata).integer(version).integer(correlation_id).classic_string(own_client_id).no_tags();
+  out.integer(metadata).integer(version).integer(own_correlation_id).classic_string(own_client_id).no_tags();
   out.array(names.size());
   for (const auto& name : names) out.raw(mapping::TopicId{}.bytes).string(name).no_tags();
   out.integer(std::int8_t{0}).integer(std::int8_t{0}).no_tags();  // create none, no authorized operations
   to_broker_->add_copy(out.frame());
-  in_flight_.push({.correlation_id = correlation_id, .api_key = metadata, .version = version, .is_own = true});
+  in_flight_.push({.correlation_id = own_correlation_id, .api_key = metadata, .version = version, .is_own = true});
 }
 
 // Closing with bytes unread makes the kernel reset the connection, and what the client has not read yet of our answers

@@ -127,7 +127,7 @@ class Session final : private TrafficObserver {
   Task wait_for_gate();
   Task wait_for_lease();
   Task wait_for_memory();
-  Task wait_for_memory_share();
+  Task wait_for_buffered_request();
   asio::awaitable<void> linger();
 
   // The window has what was undecided and what has come.
@@ -182,7 +182,7 @@ class Session final : private TrafficObserver {
   void on_answer(const PendingResponse& request) override;
   void on_batch(const BatchEvent& event) override;
   void on_defect(BatchDefect defect, const BatchPlace& place) override;
-  void on_source_transaction(const BatchPlace& place) override;
+  void on_source_transaction() override { counters_.batches_transactional.add(); }
   void on_rebuilt_batch() override { counters_.batches_rebuilt.add(); }
   void on_empty_batch() override { counters_.batches_empty.add(); }
   void on_null_records() override;

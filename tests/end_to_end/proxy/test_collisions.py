@@ -157,36 +157,34 @@ class Collisions(unittest.TestCase):
         for identity, sequences in order.items():
             self.assertEqual(sequences, list(range(20)), identity)
 
-    def test_a_batch_that_nobody_answers_is_lost_with_its_connection_until_its_producer_has_a_salt(self):
+    def test_batches_with_acks_0_wait_for_their_salts(self):
         topic_id = cluster.metadata(self.topic)["topic_id"]
-
-        def send(proxy, client, pid, sequence):
-            """Whether the broker has let the connection live."""
-            with self.connect_to_leader(proxy, SECOND, 1) as connection:  # clients ask any node
-                connection.call("Metadata", 12, {"topics": [{"name": self.topic}]})
-            with self.connect_to_leader(proxy, SECOND, 0) as connection:
-                data = salted_load.build_batch(SECOND, pid, 0, sequence)
-                salted_load.send_produce(connection, client, self.topic, topic_id, {0: data}, acks=0)
-                try:
-                    connection.call("ApiVersions", 0)
-                except (kafka_wire.Closed, ConnectionError):
-                    return False
-                return True
-
         with self.proxy(FIRST, SECOND) as proxy:
-            first_passed = {}
-            for pid, client in enumerate(CLIENTS):
-                self.assertFalse(send(proxy, client, pid, 0))
-                sequences = itertools.count(1)
-                wait_until(lambda: send(proxy, client, pid, next(sequences)), 30, "its salt")
-                first_passed[pid] = next(sequences) - 1
+            for number, client in enumerate(CLIENTS):
+                with self.connect_to_leader(proxy, SECOND, 0) as connection:
+                    connection.call("Metadata", client.metadata, {"topics": [{"name": self.topic}]})
+                    for sequence in range(40):
+                        data = salted_load.build_batch(SECOND, 10 * number + sequence % 4, 0, sequence)
+                        salted_load.send_produce(connection, client, self.topic, topic_id, {0: data}, acks=0)
+                    connection.call("ApiVersions", 0)  # the broker would have closed it at a refused batch
             self.send_until_acknowledged(proxy, Identity(FIRST, 0, 0))  # by every replica, and so is all before it
-            log = proxy.log()
+            log = proxy.stop()
         judged = self.judge()
         judged.assert_kept_apart()
-        unanswered = {identity.pid: sequence for identity, sequence, _ in judged.said if identity.cluster_id == SECOND}
-        self.assertEqual(unanswered, first_passed)
-        self.assertIn("batch with acks=0 lost", log)
+        sequences = [sequence for identity, sequence, _ in judged.said if identity.cluster_id == SECOND]
+        self.assertEqual(list(range(40)) * len(CLIENTS), sequences)
+        # The proxy's own requests for topic IDs and salts are not counted.
+        (totals,) = [line for line in log.splitlines() if " totals " in line and SECOND in line]
+        self.assertIn(f" responses={2 * len(CLIENTS)} ", totals)
+
+    def test_a_batch_with_acks_0_for_an_unknown_topic_does_not_wait_or_get_a_salt(self):
+        with self.proxy(FIRST, SECOND) as proxy, self.connect_to_leader(proxy, SECOND, 0) as connection:
+            data = salted_load.build_batch(SECOND, 1, 0, 0)
+            salted_load.send_produce(connection, BY_NAME, "no-such-topic", None, {0: data}, acks=0)
+            with self.assertRaises((kafka_wire.Closed, ConnectionError)):
+                connection.call("ApiVersions", 0)
+            self.assertIn("batch with acks=0 lost", proxy.stop())
+            self.assertEqual([], proxy.state_list()["salts"])
 
     def test_batches_that_wait_for_salts_take_no_more_memory_than_their_request(self):
         records = salted_load.build_batch(SECOND, 1, 0, 0) * 50_000

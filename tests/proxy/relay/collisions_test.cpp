@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "proxy/base/finally.hpp"
+#include "proxy/base/loop_time.hpp"
 #include "tests/proxy/relay/collisions.hpp"
 #include "tests/proxy/relay/driver/filters.hpp"
 #include "tests/proxy/relay/frames.hpp"
@@ -18,7 +20,7 @@ using Status = RequestStream::Status;
 
 constexpr std::int16_t by_name = 9, by_id = 13;  // versions of Produce
 constexpr std::int16_t metadata = 3;
-constexpr std::int16_t not_enough_replicas = 19, invalid_record = 87;
+constexpr std::int16_t no_error = 0, not_enough_replicas = 19, invalid_record = 87;
 constexpr mapping::SourceIndex owner{0}, other{1};
 
 mapping::Identity identity(std::int64_t pid, std::int32_t partition = 3) {
@@ -27,14 +29,22 @@ mapping::Identity identity(std::int64_t pid, std::int32_t partition = 3) {
 
 // One session of a source.
 struct Session {
-  Session(Shared& shared, mapping::SourceIndex source, const std::string& client = "192.0.2.1")
-      : collisions(shared.context, source, client),
-        connection({.region = mapping::shared.value, .collisions = &collisions}) {}
+  Session(Shared& shared, mapping::SourceIndex source)
+      : collisions(shared.context, source), connection({.region = mapping::shared.value, .collisions = &collisions}) {}
 
+  // The order rule hears of a success for the request before, whose response can still be received.
   support::SeenBatch send(std::int64_t pid, std::int16_t version, std::int32_t sequence = 0, std::int16_t acks = -1) {
+    connection.in_flight.order.note_response({}, {}, {});
     sent = connection.send(support::produce(version, support::batch({.pid = pid, .sequence = sequence}), acks));
     REQUIRE(sent.status == Status::more);
     return connection.observer.batches.back();
+  }
+
+  // One turn for a request with acks=0 that may wait. `frame` is empty once that has been read.
+  support::Outcome poll(Bytes frame = {}) {
+    support::CollectingSink sink;
+    const auto turn = connection.requests.take(frame, sink);
+    return {sink.bytes, turn.status, frame.size() - turn.consumed};
   }
 
   Collisions collisions;
@@ -218,90 +228,107 @@ TEST_CASE("a broker that appends a deferred batch all the same is told of") {
   CHECK(session.connection.observer.refusals_ignored == 1);
 }
 
-TEST_CASE("what waits is forgotten when an answer sends its client to another broker, and at no other error") {
+TEST_CASE("no producer's batch overtakes one that waits for its salt") {
   Shared shared;
   Session session(shared, other);
   session.collisions.learn("orders", orders());
-  session.send(5, by_name, 0);
-  shared.settle(identity(5));
-  CHECK(session.send(5, by_name, 1).outcome == Outcome::behind_another);
-  CHECK(session.send(5, by_name, 1).outcome == Outcome::behind_another);
-  session.connection.receive(produce_response({{3, not_enough_replicas}}));  // the broker's own
-  CHECK(session.send(5, by_name, 1).outcome == Outcome::behind_another);
-  constexpr std::int16_t not_leader = 6;
-  session.connection.receive(produce_response({{3, not_leader}}));
-  CHECK(session.send(5, by_name, 1).outcome == Outcome::mapped);
-}
-
-TEST_CASE("nothing of a producer passes before its first batch that was told to come again") {
-  Shared shared;
-  Session session(shared, other);
-  CHECK(session.send(5, by_id, 0).outcome == Outcome::no_salt);
-  CHECK(session.send(5, by_id, 1).outcome == Outcome::no_salt);
-  shared.settle(identity(5));
   shared.settle(identity(6));
-  CHECK(session.send(5, by_id, 2).outcome == Outcome::behind_another);
-  CHECK(session.send(6, by_id, 9).outcome == Outcome::mapped);  // of another producer
-  CHECK(session.send(5, by_id, 1).outcome == Outcome::behind_another);
-  CHECK(session.send(5, by_id, 0).outcome == Outcome::mapped);
-  CHECK(session.send(5, by_id, 2).outcome == Outcome::behind_another);
-  CHECK(session.send(5, by_id, 3).outcome == Outcome::behind_another);
-  for (const auto sequence : {1, 2, 3, 4}) CHECK(session.send(5, by_id, sequence).outcome == Outcome::mapped);
+  const auto exchange = [&](std::int64_t pid, std::int32_t sequence) {
+    const auto outcome = session.send(pid, by_name, sequence).outcome;
+    const auto response =
+        session.connection.receive(produce_response({{3, is_deferred(outcome) ? invalid_record : no_error}}));
+    CHECK(response.bytes == produce_response({{3, is_deferred(outcome) ? not_enough_replicas : no_error}}));
+    return outcome;
+  };
+  CHECK(exchange(5, 0) == Outcome::no_salt);
+  CHECK(exchange(6, 0) == Outcome::behind_another);
+  CHECK(exchange(7, 0) == Outcome::no_salt);
+  CHECK(shared.works == std::set{identity(5), identity(7)});  // the salts are written at the same time
+  shared.settle(identity(5));
+  shared.settle(identity(7));
+  CHECK(exchange(7, 0) == Outcome::behind_another);
+  for (const auto pid : {5, 6, 7, 5}) CHECK(exchange(pid, 0) == Outcome::mapped);
 }
 
-TEST_CASE("a batch that does not come back is forgotten after a while") {
-  WaitingBatches waiting;
-  const WaitingBatches::Producer producer{{.topic = 1, .partition = 3}, {5}};
-  const WaitingBatches::Clock::time_point start{};
-  REQUIRE(waiting.add(producer, {0, 0}, start));
-  CHECK(waiting.is_behind_another(producer, {0, 1}, start + WaitingBatches::patience));
-  REQUIRE(waiting.add(producer, {0, 0}, start + WaitingBatches::patience));  // it came again
-  CHECK(waiting.is_behind_another(producer, {0, 1}, start + 2 * WaitingBatches::patience));
-  CHECK_FALSE(
-      waiting.is_behind_another(producer, {0, 1}, start + 2 * WaitingBatches::patience + std::chrono::seconds(1)));
-  CHECK(waiting.is_empty());
+Bytes unanswered(std::int16_t version, std::int64_t pid = 5) {
+  return support::produce(version, support::batch({.pid = pid}), 0);
 }
 
-TEST_CASE("no more batches wait than are kept in order") {
-  WaitingBatches waiting;
-  const WaitingBatches::Clock::time_point start{};
-  for (std::size_t i = 0; i < WaitingBatches::size_max; ++i)
-    REQUIRE(waiting.add({{1, 3}, {5}}, {static_cast<std::int16_t>(i % 7), static_cast<std::int32_t>(i)}, start));
-  CHECK(waiting.add({{1, 3}, {5}}, {0, 0}, start));
-  CHECK_FALSE(waiting.add({{1, 3}, {6}}, {0, 0}, start));
+// What the proxy sends and receives under its own correlation id.
+Bytes as_own(Bytes frame, std::size_t at) {
+  std::fill_n(frame.begin() + static_cast<std::ptrdiff_t>(at), 4, std::byte{0xff});
+  return frame;
+}
+Bytes probe(std::int16_t version) {
+  return as_own(support::produce(version, {}, 1), 8);
+}
+Bytes probe_response(std::int16_t error) {
+  return as_own(produce_response({{3, error}}), 4);
 }
 
-TEST_CASE("a batch that nobody answers is lost while it has no salt: a later one passes") {
-  const auto version = GENERATE(by_name, by_id);
+TEST_CASE("a request with acks=0 waits for its salt, which is written once the broker has judged a probe") {
   Shared shared;
   Session session(shared, other);
   session.collisions.learn("orders", orders());
-  const auto lost = session.send(5, version, 0, 0);
-  CHECK(lost.outcome == Outcome::no_salt);
-  CHECK(lost.pid_after < -1);
-  shared.settle(identity(5));
-  CHECK(session.send(5, version, 1, 0).outcome == Outcome::mapped);  // not behind the lost one
-}
-
-TEST_CASE(
-    "work on the salt of a batch that nobody answers begins where brokers know the topic and the client's address") {
-  Shared shared;
-  Session asking(shared, other), producing(shared, other), stranger(shared, other, "192.0.2.66");
-  asking.connection.expect(support::correlation, metadata, 12);
-  asking.connection.receive(metadata_response(12, orders()));
-  const auto version = GENERATE(by_name, by_id);
-  CHECK(stranger.send(5, version, 0, 0).outcome == Outcome::no_salt);
+  const auto first = session.poll(unanswered(by_name));
+  CHECK(first.status == Status::busy);
+  CHECK(first.bytes == probe(by_name));
+  CHECK(session.poll().bytes.empty());
   CHECK(shared.works.empty());
-  CHECK(producing.send(5, version, 0, 0).outcome == Outcome::no_salt);
+  CHECK(session.connection.receive(probe_response(invalid_record)).bytes.empty());
   CHECK(shared.works == std::set{identity(5)});
+  CHECK(session.connection.observer.responses == 0);
+  CHECK(session.connection.observer.errors.empty());
+
+  shared.settle(identity(5));
+  const auto last = session.poll();
+  CHECK(last.status == Status::more);
+  CHECK(last.bytes == Session(shared, other).poll(unanswered(by_name)).bytes);
+  REQUIRE(session.connection.observer.batches.size() == 1);
+  CHECK(session.connection.observer.batches.front().outcome == Outcome::mapped);
 }
 
-TEST_CASE("a batch that nobody answers is lost while its topic's id is unknown, and nothing is asked behind it") {
+TEST_CASE("a probe names its topic by ID if the request does") {
+  Shared shared;
+  CHECK(Session(shared, other).poll(unanswered(by_id)).bytes == probe(by_id));
+}
+
+TEST_CASE("a request with acks=0 waits for its topic's ID, and leaves the session time to ask for it") {
   Shared shared;
   Session session(shared, other);
   shared.settle(identity(5));
-  CHECK(session.send(5, by_name, 0, 0).outcome == Outcome::no_topic_id);
-  CHECK(session.collisions.questions().empty());
+  CHECK(session.poll(unanswered(by_name)).bytes == probe(by_name));
+  session.connection.receive(probe_response(invalid_record));
+  CHECK(session.poll().bytes.empty());
+  CHECK(session.connection.requests.may_interject());
+  CHECK(session.collisions.take_questions() == std::set<std::string>{"orders"});
+  session.collisions.learn("orders", orders());
+  CHECK(session.poll().status == Status::more);
+  CHECK(session.connection.observer.batches.at(0).outcome == Outcome::mapped);
+}
+
+TEST_CASE("a request with acks=0 gets no salt and does not wait if its client may not write") {
+  constexpr std::int16_t topic_authorization_failed = 29;
+  Shared shared;
+  Session session(shared, other);
+  session.collisions.learn("orders", orders());
+  session.poll(unanswered(by_name));
+  session.connection.receive(probe_response(topic_authorization_failed));
+  CHECK(session.poll().status == Status::more);
+  CHECK(session.connection.observer.batches.at(0).outcome == Outcome::no_salt);
+  CHECK(shared.works.empty());
+}
+
+TEST_CASE("a request with acks=0 waits for a limited time") {
+  const Finally restore([before = ready_at] { ready_at = before; });
+  Shared shared;
+  Session session(shared, other);
+  session.poll(unanswered(by_id));
+  ready_at += SaltWait::time_max;
+  CHECK(session.poll().status == Status::busy);
+  ready_at += std::chrono::seconds(1);
+  CHECK(session.poll().status == Status::more);
+  CHECK(session.connection.observer.batches.at(0).outcome == Outcome::no_salt);
 }
 
 TEST_CASE("an owner's sessions learn topic ids from when the first batch needed one") {
@@ -312,8 +339,7 @@ TEST_CASE("an owner's sessions learn topic ids from when the first batch needed 
     session.connection.expect(support::correlation, metadata, 12);
     session.connection.receive(metadata_response(12, orders()));
     CHECK(shared.context.topic_ids.find("orders", TopicIds::Clock::now()).has_value() == is_needed);
-    CHECK(is_deferred(session.send(pid, by_name, 0, 0).outcome));
-    CHECK(shared.works.size() == (is_needed ? 1 : 0));
+    CHECK(session.send(pid, by_name).outcome == (is_needed ? Outcome::no_salt : Outcome::no_topic_id));
   }
 }
 

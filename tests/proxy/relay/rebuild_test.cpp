@@ -130,8 +130,8 @@ TEST_CASE("a batch with holes or an append time is rebuilt with its codec, epoch
 
 TEST_CASE("a rebuild that takes several steps keeps its records and the order of the requests") {
   const StoredBatch stored{{0, 2, 4}, GENERATE(range(0, 5)), 5, 500'000};
-  const auto plain = request(9, {{0, StoredBatch().bytes()}});
-  const auto between = [&](const Bytes& batch) { return joined(joined(plain, request(9, {{0, batch}})), plain); };
+  const auto plain = request(9, {{0, StoredBatch().bytes()}}, 0);
+  const auto between = [&](const Bytes& batch) { return joined(joined(plain, request(9, {{0, batch}}, 0)), plain); };
   CHECK((Connection(rebuilding).send(between(stored.bytes())).bytes ==
          Connection().send(between(as_produced(stored))).bytes));
 }
@@ -148,7 +148,7 @@ TEST_CASE("an empty batch is left out and acknowledged") {
 
 TEST_CASE("an empty batch needs no salt and keeps other errors, whereas a rebuilt one awaits its salt") {
   Shared shared;
-  Collisions collisions(shared.context, {1}, "192.0.2.1");
+  Collisions collisions(shared.context, {1});
   Connection connection({.region = mapping::shared.value, .collisions = &collisions, .rebuilds_batches = true});
   const auto empty = StoredBatch{.deltas = {}}.bytes();
   connection.send(request(13, {{0, empty}, {1, empty}, {2, StoredBatch{{1}}.bytes()}}));
@@ -223,7 +223,9 @@ TEST_CASE("a request or a batch that can never get its memory is refused") {
   Connection connection(rebuilding);
   connection.send(request(9, {{0, StoredBatch{{1}, 0, 5, 2 << 20}.bytes()}}));
   CHECK(connection.observer.defects == Defects{BatchDefect::exceeds_memory});
-  CHECK(connection.send(request(9, {{0, Bytes(6 << 20)}}), 1000).status == StreamStatus::fault);
+  connection.receive(response(9, {invalid_record}));
+  CHECK(connection.send(request(9, {{0, StoredBatch().bytes()}, {1, Bytes(6 << 20)}}), 1000).status ==
+        StreamStatus::fault);
   CHECK_THAT(connection.requests.fault().reason, mentions("raise `limits.memory_max`"));
 }
 

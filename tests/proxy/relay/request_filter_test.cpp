@@ -4,6 +4,7 @@
 
 #include "codec/api_versions.hpp"
 #include "codec/crc32c.hpp"
+#include "codec/produce_partitions.hpp"
 #include "codec/writer.hpp"
 #include "tests/proxy/relay/driver/filters.hpp"
 #include "tests/proxy/relay/frames.hpp"
@@ -57,6 +58,28 @@ Bytes produce_to(std::size_t partitions, std::int16_t version, const Bytes& reco
   return out.no_tags().no_tags().frame();
 }
 
+// The vectors forward a negative producer ID's transactional batch in a request with a transactional ID.
+void refuse_if_in_transaction(std::span<const std::byte> sent, std::span<std::byte> forwarded) {
+  auto& batch = codec::overlay<codec::RecordBatchHeader>(forwarded);
+  if (batch.magic != 2 || !batch.is_transactional() || batch.producer_id >= 0) return;
+  auto refused = codec::load<codec::RecordBatchHeader>(sent);
+  codec::make_refusable(refused);
+  codec::rewrite_producer_id(refused, batch.producer_id);
+  batch = refused;
+}
+
+Bytes without_transactions(const support::GoldenMessage& row) {
+  auto frame = row.frame_after;
+  const auto error = codec::for_each_partition(frame, [&](const codec::ProducePartition& partition) {
+    auto rest = partition.records;
+    for (auto one = codec::take_batch(rest); one.size() >= sizeof(codec::RecordBatchHeader);
+         one = codec::take_batch(rest))
+      refuse_if_in_transaction(std::span(row.frame).subspan(static_cast<std::size_t>(one.data() - frame.data())), one);
+  });
+  REQUIRE(!error);
+  return frame;
+}
+
 Fault fault_of(Connection& connection, const Bytes& bytes) {
   const auto outcome = connection.send(bytes);
   REQUIRE(outcome.status == Status::fault);
@@ -78,7 +101,7 @@ TEST_CASE("every golden request leaves as the vectors say, cut anywhere") {
       CHECK(outcome.status == Status::more);
       CHECK(outcome.undecided == 0);
       CHECK(connection.requests.is_at_frame_boundary());
-      REQUIRE(to_hex(outcome.bytes) == to_hex(row.frame_after));
+      REQUIRE(to_hex(outcome.bytes) == to_hex(row.api == "Produce" ? without_transactions(row) : row.frame_after));
     }
   }
   CHECK(rows > 20);
@@ -95,6 +118,7 @@ TEST_CASE("every golden batch leaves as the vectors say in every form of a Produ
       const auto sent = std::span(row.in).subspan(static_cast<std::size_t>(one.data() - forwarded.data()));
       if (std::ranges::equal(one.first(8), sent.first(8))) {
         std::ranges::fill(one.first(8), std::byte{0});
+        if (one.size() >= sizeof(codec::RecordBatchHeader)) refuse_if_in_transaction(sent, one);
         continue;
       }
       auto refused = codec::load<codec::RecordBatchHeader>(sent);
@@ -118,19 +142,29 @@ TEST_CASE("every golden batch leaves as the vectors say in every form of a Produ
   }
 }
 
-TEST_CASE("a copied batch loses its base offset, and its transactional bit unless the request has an id") {
+TEST_CASE("a copied batch loses its base offset and its transactional bit, and a marked one keeps the bit") {
   const auto version = GENERATE(std::int16_t{3}, std::int16_t{9});
-  const auto request = [&](bool has_id, const Bytes& records) {
-    return has_id ? support::produce_with_transactional_id(version, records) : produce(version, records);
-  };
   constexpr auto bit = codec::RecordBatchHeader::transactional_bit;
   const auto mapped = mapping::layout::pack({42}, {5}).value, own = mapping::mark::set({5}).value;
   auto copied = batch({.attributes = bit});
   codec::overlay<codec::RecordBatchHeader>(copied).base_offset = 15;
-  const auto sent = request(true, copied) + request(false, copied) + request(false, batch({own, 0, 0, bit}));
-  const auto expected = request(true, batch({mapped, 0, 0, bit})) + request(false, batch({mapped})) +
-                        request(false, batch({5, 0, 0, bit}));
+  const auto sent = produce(version, copied, 0) + produce(version, batch({own, 0, 0, bit}));
+  const auto expected = produce(version, batch({mapped}), 0) + produce(version, batch({5, 0, 0, bit}));
   for (const auto piece : piece_sizes()) CHECK(to_hex(Connection().send(sent, piece).bytes) == to_hex(expected));
+}
+
+TEST_CASE("a request with a transactional ID has only the transactions of marked producers stored") {
+  constexpr auto bit = codec::RecordBatchHeader::transactional_bit;
+  const bool refuses_transactions = GENERATE(false, true);
+  const auto outcome_of = [&](const BatchFields& fields) {
+    Connection connection({.refuses_transactions = refuses_transactions});
+    connection.send(support::produce_with_transactional_id(9, batch(fields)));
+    return connection.observer.batches.at(0).outcome;
+  };
+  CHECK(outcome_of({5, 0, 0, bit}) == mapping::Outcome::unmarked_transaction);
+  CHECK(outcome_of({-77, 0, 0, bit}) == mapping::Outcome::unmarked_transaction);
+  CHECK(outcome_of({mapping::mark::set({5}).value, 0, 0, bit}) == mapping::Outcome::unmarked);
+  CHECK(outcome_of({5}) == mapping::Outcome::mapped);
 }
 
 TEST_CASE("frames that carry no producer id pass byte for byte") {
@@ -333,7 +367,7 @@ TEST_CASE("mapping twice is mapping once") {
 TEST_CASE("an id past 31 bits is mapped by its low bits and told as a possible alias") {
   Connection connection;
   const auto sent = batch({.pid = (std::int64_t{1} << 31) + 5});
-  const auto records = records_of(connection.send(produce(9, sent)).bytes, 9, sent.size());
+  const auto records = records_of(connection.send(produce(9, sent, 0)).bytes, 9, sent.size());
   CHECK(records == records_of(connection.send(produce(9, batch({.pid = 5}))).bytes, 9, sent.size()));
   CHECK(connection.observer.batches.at(0).is_possible_alias);
   CHECK_FALSE(connection.observer.batches.at(1).is_possible_alias);
@@ -587,7 +621,7 @@ TEST_CASE("a Produce request that ends early is not forwarded whole, wherever it
     const auto so_far = stopped.send(beginning);
     CHECK(so_far.status == Status::more);
     CHECK(so_far.bytes.size() <= size);
-    CHECK_FALSE(stopped.requests.is_at_frame_boundary());
+    CHECK(stopped.requests.is_at_frame_boundary() == so_far.bytes.empty());
 
     // The frame claims to be complete.
     auto claimed = Bytes(beginning.begin(), beginning.end());
@@ -657,8 +691,9 @@ TEST_CASE("after end_after_frame the frame that was begun is the last") {
     const auto undecided = std::span(frame).subspan(cut - first.undecided);
     const auto rest = connection.send(Bytes(undecided.begin(), undecided.end()) + frame);
     CHECK(rest.status == Status::ended);
-    const bool was_begun = cut > 0 && cut >= sizeof(codec::RequestHead) && cut < frame.size();
-    CHECK(first.bytes.size() + rest.bytes.size() == (was_begun || cut == frame.size() ? frame.size() : 0));
+    // A Produce request begins with its first batch header.
+    const bool was_begun = cut >= frame.size() - 3 - batch({}).size() + sizeof(codec::RecordBatchHeader);
+    CHECK(first.bytes.size() + rest.bytes.size() == (was_begun ? frame.size() : 0));
   }
 }
 

@@ -1,5 +1,7 @@
 #include "proxy/relay/filters/rebuild/buffered_produce.hpp"
 
+#include "proxy/relay/filters/copied_batch.hpp"
+
 namespace proxy::rebuild {
 
 std::size_t BufferedProduce::advance(std::span<const std::byte> window, std::size_t& allowance) {
@@ -22,13 +24,14 @@ BufferedProduce::State BufferedProduce::make_buffer() {
   if (frame_size_ > MemoryShare::limit())
     return fail(
         Fault::Kind::over_limit,
-        fmt::format("`batches: rebuild` cannot buffer a request of {} bytes: raise `limits.memory_max`", frame_size_));
+        fmt::format("a Produce request of {} bytes cannot be buffered: raise `limits.memory_max`", frame_size_));
   if (MemoryBudget::shared().is_short() || !share_.resize(frame_size_)) return State::awaiting_memory;
   frame_.reserve(frame_size_);
   return State::receiving;
 }
 
 BufferedProduce::State BufferedProduce::inspect() {
+  if (!setup_.rebuilds_batches) return State::done;
   auto found = find_candidates(frame_);
   if (!found) return fail(Fault::Kind::malformed, found.error().reason);
   if (found->size() > candidates_max)
@@ -85,6 +88,8 @@ BufferedProduce::State BufferedProduce::pause() {
 
 void BufferedProduce::replace(const Candidate& candidate, std::vector<std::byte> rebuilt) {
   setup_.observer.on_rebuilt_batch();
+  keep_tag(codec::overlay<codec::RecordBatchHeader>(candidate.batch),
+           codec::overlay<codec::RecordBatchHeader>(std::span(rebuilt)));
   edits_size_ += rebuilt.size();
   edits_->replace(candidate.partition, candidate.batch.size(), std::move(rebuilt));
 }

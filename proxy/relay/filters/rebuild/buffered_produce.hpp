@@ -7,7 +7,7 @@
 
 namespace proxy::rebuild {
 
-// One Produce request at a listener with `batches: rebuild`, from its first byte until it can be mapped and forwarded.
+// One Produce request that is read whole, from its first byte until it can be mapped and forwarded.
 // It works in short steps, between which the thread serves its other connections.
 class BufferedProduce {
  public:
@@ -30,6 +30,7 @@ class BufferedProduce {
   std::size_t held() const { return charge_.bytes(); }
 
   // These are for State::done. The broker will refuse the emptied partitions, and their client is to get success.
+  std::span<std::byte> frame_as_sent() { return frame_; }
   std::vector<std::byte> take_frame();
   // The partitions' places in the request, ascending. A switch can still change the IDs of their topics.
   const std::vector<std::size_t>& emptied() const { return emptied_; }

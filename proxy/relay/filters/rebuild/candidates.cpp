@@ -2,8 +2,7 @@
 
 #include <map>
 
-#include "codec/batch_rebuild.hpp"
-#include "mapping/producer_id.hpp"
+#include "proxy/relay/filters/copied_batch.hpp"
 
 namespace proxy::rebuild {
 namespace {
@@ -23,11 +22,10 @@ std::span<std::byte> batch_to_rebuild(std::span<std::byte> records) {
   const auto batch = codec::take_batch(records);
   if (batch.size() < sizeof(codec::RecordBatchHeader)) return {};
   const auto& header = codec::overlay<codec::RecordBatchHeader>(batch);
-  if (header.magic != 2 || header.is_control() || mapping::mark::is_on({header.producer_id})) return {};
+  if (header.magic != 2 || !is_unfit_copy(header)) return {};
   // Brokers refuse a second batch, and ignore a part of one.
-  const bool is_candidate =
-      has_no_records(batch) ? records.empty() : codec::needs_rebuild(header) && codec::take_batch(records).empty();
-  return is_candidate ? batch : std::span<std::byte>();
+  const bool is_alone = has_no_records(batch) ? records.empty() : codec::take_batch(records).empty();
+  return is_alone ? batch : std::span<std::byte>();
 }
 
 // A response names each partition once. If the request names it twice, an empty batch's success could hide an error.

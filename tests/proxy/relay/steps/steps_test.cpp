@@ -87,7 +87,7 @@ class Connection {
   }
 
   Shared shared;
-  Collisions collisions{shared.context, salted, "192.0.2.1"};
+  Collisions collisions{shared.context, salted};
   InFlight in_flight;
   std::uint64_t steps_taken = 0;
 
@@ -178,15 +178,17 @@ TEST_CASE("deferred partitions and their answers take steps in proportion") {
   });
 }
 
-TEST_CASE("batches of one producer that come again and again take steps in proportion") {
+TEST_CASE("batches of one partition that come again and again take steps in proportion") {
   check_proportional(100, [&](std::size_t batches) {
     Connection connection;
+    connection.collisions.learn("orders", orders());
     for (const bool has_salt : {false, false, true}) {
       if (has_salt) connection.shared.settle({salted, orders(), 3, {5}});
       for (std::size_t i = 0; i < batches; ++i) {
         const auto records = support::batch({.pid = 5, .sequence = static_cast<std::int32_t>(i)});
-        REQUIRE(connection.send(support::produce(by_id, records)) == Status::more);
-        CHECK(connection.in_flight.pop().deferred.empty() == has_salt);
+        REQUIRE(connection.send(support::produce(by_name, records)) == Status::more);
+        CHECK(connection.in_flight.back().deferred.empty() == has_salt);
+        REQUIRE(connection.receive(produce_response("orders", 4, has_salt ? 0 : invalid_record)) == Status::more);
       }
     }
     return connection.steps_taken;
@@ -203,7 +205,8 @@ TEST_CASE("a request that comes byte by byte is not looked at from its beginning
   });
   check_proportional(100, [&](std::size_t partitions) {
     Connection connection;
-    REQUIRE(connection.send(produce("orders", partitions, acks), 1) == Status::more);
+    // With acks=0 it then waits for its salts.
+    REQUIRE(connection.send(produce("orders", partitions, acks), 1) == (acks == 0 ? Status::busy : Status::more));
     return connection.steps_taken;
   });
 }
@@ -268,7 +271,7 @@ TEST_CASE("topics without partitions take steps in proportion") {
 TEST_CASE("of more topics than are remembered each new one does not have all looked at") {
   TopicIds topics;
   const auto learn = [&](std::size_t from, std::size_t to) {
-    for (auto i = from; i < to; ++i) topics.learn(std::to_string(i), mapping::topic(1), "192.0.2.1", {});
+    for (auto i = from; i < to; ++i) topics.learn(std::to_string(i), mapping::topic(1), {});
   };
   learn(0, TopicIds::size_max);
   const auto before = steps;

@@ -1,0 +1,46 @@
+#include "proxy/relay/filters/produce_preview.hpp"
+
+#include <algorithm>
+
+#include "codec/frame.hpp"
+#include "codec/plain_produce.hpp"
+#include "proxy/relay/filters/copied_batch.hpp"
+
+namespace proxy {
+
+[[gnu::flatten]] ProducePreview preview_produce(std::span<std::byte> window, const StreamSetup& setup) {
+  using Header = codec::RecordBatchHeader;
+  const auto head = codec::load<codec::RequestHead>(window);
+  const auto size = static_cast<std::size_t>(head.size) + codec::frame_prefix_size - sizeof head;
+  const auto request = window.subspan(sizeof head, std::min(size, window.size() - sizeof head));
+
+  ProducePreview preview;
+  const Collisions* collisions = nullptr;  // set with acks=0
+  std::size_t seen_to = 0;
+  const auto on_field = [&](const codec::Walker::Step& step) {
+    if (step.role == codec::Role::acks && codec::load<boost::endian::big_int16_t>(step.value) == 0)
+      collisions = setup.collisions;
+    return true;
+  };
+  const auto on_records = [&](std::span<std::byte> arrived, std::size_t records_size) {
+    preview.has_records = true;
+    seen_to = static_cast<std::size_t>(arrived.data() - request.data()) + records_size;
+    if (arrived.size() < sizeof(Header)) return true;
+    const auto& batch = codec::overlay<Header>(arrived);
+    if (batch.magic != 2 || !is_copy(batch)) return true;
+    preview.has_copy = true;
+    preview.has_unfit_copy = preview.has_unfit_copy || is_unfit_copy(batch);
+    if (collisions != nullptr && collisions->may_defer(setup.mapper.decide(facts_of(batch)), {batch.producer_id}))
+      preview.may_need_salt = true;
+    return true;
+  };
+  codec::PlainProduce reader(request, head.api_version);
+  preview.is_plain = reader.read(on_field, [&](std::int32_t, std::span<std::byte> records) {
+    return on_records(records, records.size());
+  }) && request.size() == size;
+  if (const auto& cut = reader.cut_records(); cut.arrived.size() >= sizeof(Header)) on_records(cut.arrived, cut.size);
+  preview.is_complete = preview.is_plain || (preview.has_records && seen_to + sizeof(Header) > size);
+  return preview;
+}
+
+}  // namespace proxy

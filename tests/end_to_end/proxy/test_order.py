@@ -1,0 +1,247 @@
+"""The order rule on three brokers: no batch with a negative producer ID overtakes one that has failed.
+
+Relays stand between the proxy and the brokers, so that a test can end an error's cause after exactly one request."""
+
+import collections
+import itertools
+import pathlib
+import re
+import struct
+import time
+import unittest
+
+from tests.end_to_end import admin, client_programs, collisions, jvm, kafka, programs
+from tests.end_to_end.frame_relay import FrameRelay
+from tests.end_to_end.relays import RelayedCluster
+from tests.support import kafka_batch, kafka_wire, ports, prometheus
+from tests.support.mirrorpid import Mirrorpid, Source
+from tests.support.process import wait_until
+
+UNKNOWN_TOPIC, NOT_LEADER, NOT_ENOUGH_REPLICAS, INVALID_RECORD = 3, 6, 19, 87
+IN_FLIGHT = 5
+TIMEOUT = 120  # seconds
+MARK = 1 << 62
+
+
+class BrokerRelay(FrameRelay):
+    """`script` sees the Produce requests that are not the proxy's own."""
+
+    is_sequential = True
+    script = None
+
+    def on_request(self, request):
+        return self.script.on_request(request) if self.is_scripted(request) else request.payload
+
+    def on_response(self, request, response):
+        return self.script.on_response(request, response) if self.is_scripted(request) else response
+
+    def is_scripted(self, request):
+        return self.script and request.api == "Produce" and request.client_id != "mirrorpid"
+
+
+class Hub(RelayedCluster):
+    relay_type = BrokerRelay
+
+
+HUB = Hub("4.4.0", nodes=3)
+
+
+def setUpModule():
+    programs.check_built()
+    kafka.start_all([HUB])
+    unittest.addModuleCleanup(HUB.close)
+
+
+def result_of(response):
+    return response["responses"][0]["partition_responses"][0]
+
+
+class CureAfterFirstError:
+    def __init__(self, cure):
+        self.cure = cure
+
+    def on_request(self, request):
+        return request.payload
+
+    def on_response(self, request, response):
+        cure, self.cure = self.cure, None
+        if cure:
+            cure()
+        return response
+
+
+class FailSome:
+    """Lets the broker refuse every sixth request for its base offset, and reports that as one of the three errors. Its
+    delay keeps several requests in flight."""
+
+    def __init__(self):
+        self.numbers = itertools.count(1)
+        self.errors = [NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER] * 2
+        self.failing = None
+
+    def on_request(self, request):
+        time.sleep(0.04)
+        records = request.body["topic_data"][0]["partition_data"][0]["records"]
+        if not self.errors or records[:8] != bytes(8) or next(self.numbers) % 6:
+            return request.payload
+        self.failing = request
+        return request.payload.replace(records, struct.pack(">q", 1) + records[8:])
+
+    def on_response(self, request, response):
+        if request is not self.failing:
+            return response
+        _, body = kafka_wire.parse_response("Produce", request.version, response)
+        if result_of(body)["error_code"] != INVALID_RECORD:
+            return response
+        result_of(body).update(error_code=self.errors.pop(0), record_errors=[], error_message=None)
+        return kafka_wire.response_frame("Produce", request.version, request.correlation_id, body)[4:]
+
+
+class Unmarking(FrameRelay):
+    """Gives a client the broker's own producer ID, as if DNS had moved it to the listener after it had got that."""
+
+    def on_response(self, request, response):
+        if request.api != "InitProducerId":
+            return response
+        _, body = kafka_wire.parse_response(request.api, request.version, response)
+        if body["producer_id"] > 0:
+            body["producer_id"] &= ~MARK
+        return kafka_wire.response_frame(request.api, request.version, request.correlation_id, body)[4:]
+
+
+class OrderCase(unittest.TestCase):
+    def setUp(self):
+        self.topic = self.id().rpartition(".test_")[2][:80]
+        self.admin = ports.free_ports()
+
+    def serve(self, *sources, state="off"):
+        extra = {"admin": {"listen": f"127.0.0.1:{self.admin}"}, "state": state}
+        extra["destination"] = {"bootstrap_servers": HUB.relayed.bootstrap, "cluster_id": HUB.cluster_id}
+        self.proxy = self.enterContext(Mirrorpid(sources, [], extra))
+
+    def follow(self, script):
+        BrokerRelay.script = script
+        self.addCleanup(setattr, BrokerRelay, "script", None)
+
+    def create_topic(self, leader=1, min_in_sync=2):
+        configs = {"min.insync.replicas": min_in_sync, "compression.type": "uncompressed"}
+        HUB.create_topic(self.topic, 1, configs, [leader], replication_factor=3)
+
+    def stored(self):
+        """The batches at the leader, and the numbers of their records."""
+        batches = HUB.raw_batches(self.topic, 0, HUB.leaders(self.topic)[0])
+        values = [record.value for batch in batches for record in batch.read_records()]
+        return batches, [int(re.search(rb"record-(\d+);", value)[1]) for value in values]
+
+
+def numbered(number, producer_id=7):
+    """As a source's log has it."""
+    producer = {"producer_id": producer_id, "producer_epoch": 0, "base_sequence": number} if producer_id >= 0 else {}
+    return kafka_batch.build([(None, b"record-%d;" % number)], base_offset=100 + number, **producer)
+
+
+class CopyingTool(OrderCase):
+    """The brokers themselves give these errors."""
+
+    def copy(self, batches, source="eu"):
+        """Keeps five requests in flight, and sends a failed batch again before any new one. Returns the errors."""
+        waiting, in_flight, errors = collections.deque(batches), collections.deque(), []
+        deadline = time.monotonic() + TIMEOUT
+        with kafka_wire.Connection(*self.proxy.node_address(source, 1)) as connection:
+            while waiting or in_flight:
+                self.assertLess(time.monotonic(), deadline, errors[-20:])
+                while waiting and len(in_flight) < IN_FLIGHT:
+                    in_flight.append(waiting.popleft())
+                    data = [{"name": self.topic, "partition_data": [{"index": 0, "records": in_flight[-1]}]}]
+                    connection.send("Produce", 9, {"acks": -1, "timeout_ms": 30_000, "topic_data": data})
+                batch = in_flight.popleft()
+                if error := result_of(connection.receive())["error_code"]:
+                    errors.append(error)
+                    waiting.appendleft(batch)
+        return errors
+
+    def assert_in_order_after(self, error, cure, producer_id=7):
+        self.serve(Source("eu", kafka.random_cluster_id()))
+        self.follow(CureAfterFirstError(cure))
+        errors = self.copy([numbered(number, producer_id) for number in range(20)])
+        self.assertEqual(list(range(20)), self.stored()[1])
+        self.assertEqual([error] + [NOT_ENOUGH_REPLICAS] * (IN_FLIGHT - 1), errors)
+        self.assertEqual(IN_FLIGHT - 1, prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"])
+
+    def test_after_an_unknown_topic(self):
+        self.assert_in_order_after(UNKNOWN_TOPIC, self.create_topic)
+
+    def test_after_an_unknown_topic_with_batches_that_have_no_producer_id(self):
+        self.assert_in_order_after(UNKNOWN_TOPIC, self.create_topic, producer_id=-1)
+
+    def test_after_a_broker_was_not_the_leader_yet(self):
+        def move_leader():
+            admin.reassign(HUB, self.topic, {0: [1, 2, 3]})
+            wait_until(lambda: admin.elect_preferred(HUB, self.topic) == 1, TIMEOUT, "the election")
+            wait_until(lambda: HUB.end_offset(self.topic, 0, 1) is not None, TIMEOUT, "the new leader")
+
+        self.create_topic(leader=2)
+        self.assert_in_order_after(NOT_LEADER, move_leader)
+
+    def test_after_too_few_replicas(self):
+        def in_sync():
+            return len(HUB.metadata(self.topic, 1)["partitions"][0]["isr_nodes"])
+
+        def start_replica():
+            HUB.start(3)
+            wait_until(lambda: in_sync() == 3, TIMEOUT, "the replica to catch up")
+
+        self.create_topic(min_in_sync=3)
+        HUB.stop(3)
+        self.addCleanup(lambda: HUB.is_running(3) or HUB.start(3))
+        wait_until(lambda: in_sync() == 2, TIMEOUT, "the replica to drop out")
+        self.assert_in_order_after(NOT_ENOUGH_REPLICAS, start_replica)
+
+    def test_while_one_of_two_producers_waits_for_its_salt(self):
+        self.create_topic()
+        self.serve(*collisions.sources(collisions.FIRST, collisions.SECOND), state={"topic": "salts", "partitions": 3})
+        self.copy([numbered(0)], collisions.SECOND)
+        errors = self.copy([numbered(number, 7 + number % 2) for number in range(1, 20)], collisions.SECOND)
+        batches, numbers = self.stored()
+        self.assertEqual(list(range(20)), numbers)
+        self.assertEqual({NOT_ENOUGH_REPLICAS}, set(errors))
+        self.assertEqual(2, len({batch.producer_id for batch in batches}))
+
+
+class ReroutedProducers(OrderCase):
+    """Idempotent producers whose IDs the proxy maps, so that no broker checks their sequences."""
+
+    RECORDS, PER_SECOND = 200, 50
+
+    def assert_exact(self, command):
+        first = ports.free_ports(4)
+        relays = [Unmarking(("127.0.0.1", first + index)) for index in range(4)]
+        for relay in relays:
+            self.addCleanup(relay.close)
+        nodes = {n: {"advertise": f"127.0.0.1:{relays[n].port}", "listen_port": first + n} for n in HUB.nodes}
+        self.serve(Source("eu", kafka.random_cluster_id(), listen_port=first, extra={"nodes": {"map": nodes}}))
+        self.create_topic()
+        self.follow(script := FailSome())
+        (result,) = client_programs.run_together(command(("127.0.0.1", relays[0].port)))
+        batches, numbers = self.stored()
+        self.assertEqual(self.RECORDS, result["acknowledged"])
+        self.assertEqual(list(range(self.RECORDS)), numbers)
+        self.assertLess(max(batch.producer_id for batch in batches), -1)
+        self.assertLessEqual(len(script.errors), 3, "it must have met each error")
+        self.assertGreater(prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"], 0)
+
+    def arguments(self, address):
+        return [programs.endpoint(address), self.topic, str(self.RECORDS), str(self.PER_SECOND)]
+
+    def test_java(self):
+        classes = jvm.compile_class(HUB.version, pathlib.Path(__file__).with_name("Numbers.java"))
+        self.assert_exact(lambda to: [*jvm.command(HUB.version, classes=classes), "Numbers", *self.arguments(to)])
+
+    def test_librdkafka(self):
+        self.assert_exact(
+            lambda to: programs.load_command(to, self.topic, "none", self.RECORDS, 1, 1, per_second=self.PER_SECOND)
+        )
+
+    def test_franz_go(self):
+        program = client_programs.Go("numbers", "franz-go", "1.22.3").program()
+        self.assert_exact(lambda to: [*program, *self.arguments(to)])
