@@ -53,8 +53,8 @@ sources:
   - name: eu-west                       # unique; letters, digits, '.', '_', '-'
     cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # as kafka-cluster.sh cluster-id prints it
     listen: 0.0.0.0:19092
-    # Add `transactions: committed` once you have set isolation.level=read_committed in this source's copying tool.
-    batches: keep  # the default; `rebuild` if that tool copies compacted or LogAppendTime topics
+    transactions: refuse  # the default; `committed` once this source's copying tool has isolation.level=read_committed
+    batches: rebuild      # the default; `keep` leaves the batches of compacted and LogAppendTime topics unrepaired
     # Every node of the destination has a port here too: node N listens on first_port + N - first_node_id, on the host
     # of `listen`, and clients are told advertise:port. A node outside of the range cannot be reached.
     nodes:

@@ -59,8 +59,8 @@ struct Identify {
   Place place;                    // of the key
 };
 
-// What the operator has declared about the transactional batches of a listener's copying tool.
-enum class Transactions : std::uint8_t { undeclared, committed, refuse };
+// What a listener does with a source's transactional batches. It cannot see whether they were committed.
+enum class Transactions : std::uint8_t { committed, refuse };
 
 // What a listener does with a copied batch that a broker would refuse, or store with other timestamps.
 enum class ListenerBatches : std::uint8_t { keep, rebuild };
@@ -82,8 +82,8 @@ struct Source {
   std::optional<Certificate> destination_certificate;  // instead of the destination's
   Place destination_certificate_place;
   std::optional<Identify> identify;  // none: logins pass through
-  Transactions transactions = Transactions::undeclared;
-  ListenerBatches batches = ListenerBatches::keep;
+  Transactions transactions = Transactions::refuse;
+  ListenerBatches batches = ListenerBatches::rebuild;
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the source's first key

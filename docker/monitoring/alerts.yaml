@@ -145,18 +145,6 @@ groups:
             For the cause `tls`, check the clients' trusted CAs and TLS version. For `client_fault`, identify the peer,
             which is often a port scanner or a new version of a client. Report any other cause as a bug.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidfaults
-      - alert: MirrorpidTransactionsUndeclared
-        expr: max by (job, source) (mirrorpid_transactions_undeclared) > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "Consumers may get aborted records of {{ $labels.source }}."
-          description: >-
-            Consumers may get aborted records, because the copying tool sends transactional batches. Aborted records
-            that have arrived stay in the topic.
-
-            Set `isolation.level=read_committed` in the tool, and then `transactions: committed` on its listener.
-          runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidtransactionsundeclared
       - alert: MirrorpidNodeWithoutPort
         expr: >-
           sum by (job, instance, source) (mirrorpid_nodes_without_port) > 0

@@ -26,15 +26,6 @@ tests:
                 that no application writes to it.
               runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidpartitionsstopped
 
-  - name: undeclared transactions raise an alert from the first scrape until they are declared
-    interval: 1m
-    input_series:
-      - {series: 'mirrorpid_transactions_undeclared{instance="a", source="eu"}', values: 1x60 0x5}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="MirrorpidTransactionsUndeclared", alertstate="firing"})', eval_time: 60m,
-         exp_samples: [{value: 1}]}
-      - {expr: 'ALERTS{alertname="MirrorpidTransactionsUndeclared"}', eval_time: 62m}
-
   - name: another cluster and a broker without a port raise alerts without any traffic
     interval: 1m
     input_series:

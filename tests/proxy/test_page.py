@@ -346,8 +346,6 @@ class MadeUp(unittest.TestCase):
             (source(0.15, 0.2), "! Source eu: the p99 latency of mirrorpid is 150 ms."),
             (source(0.001, 2.5), "! Source eu: the p99 latency of the brokers is 2,500 ms."),
             (source(0.05, 1), "✓ Healthy."),
-            ({"sources": [{"name": "eu", "counters": COUNTERS, "transactions_undeclared": True}]},
-             "! Source eu forwards transactional batches, which may hold aborted records."),
             (source(0.15, 2.5, requests=50), "✓ Healthy."),
             ({"memory_held_bytes": 85}, "! Connections hold 85 % of the memory limit."),
             ({"process_open_fds": 900}, "! 90 % of the file descriptors are in use."),

@@ -62,7 +62,7 @@ class Rebuild(SessionCase):
     def start(self, **limits):
         self.background = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
         self.broker, self.admin = self.enterContext(ScriptedBroker()), ports.free_ports()
-        sources = [Source("eu", CLUSTER_ID, extra={"batches": "rebuild"})]
+        sources = [Source("eu", CLUSTER_ID)]
         extra = {"admin": {"listen": f"127.0.0.1:{self.admin}"}}
         limits = {"memory_max": f"{MEMORY_MAX // MIB}MiB", **limits}
         self.proxy = self.enterContext(proxy_for(self.broker, sources=sources, extra=extra, limits=limits))
@@ -78,7 +78,7 @@ class Rebuild(SessionCase):
     def begin_large_request(self):
         """Returns a session whose incomplete request is first in the queue for memory."""
         client, upstream = self.session()
-        frame = kafka_wire.request_frame("Produce", 9, 2, produce(bytes(9 * MIB)))
+        frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch(attributes=LOG_APPEND_TIME) + bytes(9 * MIB)))
         client.send_bytes(frame[:1000])
         wait_until(lambda: self.held() >= len(frame), TIMEOUT, "the request's buffer")
         return client, upstream

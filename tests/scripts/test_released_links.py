@@ -9,7 +9,7 @@ from tests.scripts.test_documents import LINK, REPOSITORY, anchors, prose
 
 ALERTS_OF_0_8 = """
 down missing notready brokerunreachable wrongcluster nodewithoutport configurationrefused batchesrefused
-transactionsundeclared faults proxybehindproxy proxyslow brokerslow memoryshort descriptorsshort connectionscut
+faults proxybehindproxy proxyslow brokerslow memoryshort descriptorsshort connectionscut
 certificateendssoon certificateendsnow brokerloginfailing userfilebroken userfiledoubtful partitionsstopped
 partitionswaiting mirrorbehind groupsbehind offsetsheld backfillstuck promotionunfinished standbynotready
 mirrorproblem recordsexpired mergeproblem mergetopicrefused mergetopicstopped mergetopicwaiting mergebehind

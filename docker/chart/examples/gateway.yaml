@@ -13,7 +13,6 @@ config:
   sources:
     - name: eu
       cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # what kafka-cluster.sh cluster-id prints for this source
-      # Add `transactions: committed` once you have set isolation.level=read_committed in this source's copying tool.
       listen: 0.0.0.0:9443
       nodes: {advertise: "eu-{node}.hub.example:443"}  # the Service gets this port
       tls:

@@ -5,7 +5,6 @@ config:
   sources:
     - name: eu-west
       cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # what kafka-cluster.sh cluster-id prints for this source
-      # Add `transactions: committed` once you have set isolation.level=read_committed in this source's copying tool.
       listen: 0.0.0.0:19092
       nodes: {first_port: 19100, count: 6}
     - name: us-east

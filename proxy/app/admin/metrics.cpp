@@ -145,23 +145,6 @@ void add_missing_ports(Families& families, const Service& service) {
   }
 }
 
-bool has_undeclared_transactions(const config::Config& config, const Totals& total) {
-  const auto source = std::ranges::find(config.sources, total.source, &config::Source::name);
-  return source != config.sources.end() && source->transactions == config::Transactions::undeclared &&
-         total.counters.batches_transactional.get() > 0;
-}
-
-void add_undeclared_transactions(Families& families, const config::Config& config, const std::deque<Totals>& totals) {
-  auto& family = add_family(families, "transactions_undeclared",
-                            "1 from the first transactional batch until the listener has the key `transactions`.",
-                            prometheus::MetricType::Gauge);
-  for (const auto& total : totals) {
-    auto& metric = family.metric.emplace_back();
-    metric.label = {{"source", total.source}};
-    metric.gauge.value = has_undeclared_transactions(config, total) ? 1 : 0;
-  }
-}
-
 double unix_seconds(std::chrono::system_clock::time_point time) {
   return std::chrono::duration<double>(time.time_since_epoch()).count();
 }
@@ -235,14 +218,11 @@ std::string metrics_text(const Service& service) {
   gauge("wrong_cluster_addresses", "The destination's addresses that lead to another cluster.",
         number(server.cluster().pin().conflicts().size()));
   add_missing_ports(families, service);
-  add_undeclared_transactions(families, service.config(), totals);
   add_traffic(families, totals);
   add_certificates(families, server.certificates());
   add_process(families);
   const auto store = service.store();
-  add_reasons(
-      "batches_deferred", "The batches that clients were told to retry, by `reason`.",
-      store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
+  add_reasons("batches_deferred", "The batches that clients were told to retry, by `reason`.", mapping::is_deferred);
   if (store != nullptr) add_state(families, store->status());
   for (const auto& copy : service.copies())
     add_copy(families, copy.configuration(), copy.status(), std::chrono::system_clock::now());
@@ -258,10 +238,9 @@ std::string status_json(const Service& service) {
     boost::json::object counters;
     for (const auto* one : total.counters.all) counters[one->name] = one->get();
     counters["batches_refused"] = object_of(total.counters, mapping::is_refused);
-    if (server.store() != nullptr) counters["batches_deferred"] = object_of(total.counters, mapping::is_deferred);
+    counters["batches_deferred"] = object_of(total.counters, mapping::is_deferred);
     sources.push_back({{"name", total.source},
                        {"region", total.region.value},
-                       {"transactions_undeclared", has_undeclared_transactions(service.config(), total)},
                        {"counters", std::move(counters)},
                        {"latency", latency_object(total.counters)}});
   }

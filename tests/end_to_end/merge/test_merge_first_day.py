@@ -1,4 +1,4 @@
-"""What `check --connect` foresees for a site with ordinary topics and Apicurio, and the README's proxy file."""
+"""What `check --connect` foresees for a site with ordinary topics and Apicurio."""
 
 import json
 import subprocess
@@ -182,26 +182,6 @@ class FirstDay(unittest.TestCase):
         self.assertEqual([one["code"] for one in file.check()["warnings"]], ["small_batches"])
         file.append("    batches: join\n")
         self.assertEqual(file.check()["warnings"], [])
-
-    def test_the_readme_has_its_ids_checked_first_and_its_proxy_warns_of_aborted_records(self):
-        port = ports.free_ports(11)
-        addresses = {"hub:9092": HUB.bootstrap[0], "0.0.0.0:19092": f"127.0.0.1:{port}"}
-        addresses["proxy.example, first_port: 19100"] = f"127.0.0.1, first_port: {port + 1}"
-        section = pages.Page("README.md", addresses).sections["The proxy"]
-        self.assertIn("check --connect", pages.commands(section)[0][0])
-        text = pages.code_blocks(section, "yaml")[0]
-        self.assertIn(HUB.cluster_id, File(text).run("check", "--connect", exit_code=1))
-
-        file = File(text.replace(pages.HUB_ID, HUB.cluster_id))
-        for cluster in (EU, HUB):
-            cluster.create_topic("aborted")
-        source_topics.produce_transaction(EU, "aborted", source_topics.records(5), commit=False)
-        process = self.serve(file)
-        wait_until(lambda: " serving " in process.log(), TIMEOUT, "the proxy")
-        rows = [{"index": 0, "records": read_batches(EU, "aborted")[0][0].data}]
-        with Connection("127.0.0.1", port + 2) as connection:
-            connection.call("Produce", 9, {"topic_data": [{"name": "aborted", "partition_data": rows}]})
-        wait_until(lambda: "consumers get aborted records" in process.log(), TIMEOUT, "the warning")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import struct
 import subprocess
 import zlib
 
-from tests.end_to_end import kafka, shared_clusters, source_topics
+from tests.end_to_end import admin, kafka, shared_clusters, source_topics
 from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import on_each_version
 from tests.proxy.peers import wait_for_log
@@ -23,7 +23,8 @@ class CopiedBatches:
     def setUpClass(cls):
         cls.cluster = shared_clusters.two_nodes(cls.version)
         shared_clusters.start([cls.cluster])
-        sources = [Source(name, kafka.random_cluster_id()) for name in ("eu", "us")]
+        keys = {"transactions": "committed", "batches": "keep"}
+        sources = [Source(name, kafka.random_cluster_id(), extra=keys) for name in ("eu", "us")]
         cls.admin = ports.free_ports()
         extra = {"admin": {"listen": f"127.0.0.1:{cls.admin}"}}
         cls.proxy = cls.enterClassContext(Mirrorpid(sources, cls.cluster.bootstrap, extra))
@@ -62,39 +63,43 @@ class CopiedBatches:
         self.assertEqual([batch.records for batch in sent], [batch.records for batch in self.batches(hub)])
         self.assertEqual((40, 20), (self.cluster.end_offset(hub, 0), self.cluster.end_offset(direct, 0)))
 
-    def test_a_transactional_batch_loses_its_bit_only_without_a_transactional_id(self):
+    def test_a_committed_transactions_batch_loses_its_bit(self):
         source, hub = self.topic("transaction"), self.topic("transaction-hub")
         source_topics.produce_transaction(self.cluster, source, source_topics.records(10))
         batch, marker = self.batches(source)
         self.assertEqual(TRANSACTIONAL_ID_AUTHORIZATION_FAILED, self.send(hub, batch.data, None))
         self.assertEqual(0, self.send(hub, batch.data))
-        self.assertEqual(0, self.send(hub, batch.data, transactional_id="any"))
-        self.assertEqual(0, self.send(hub, self.batches(hub)[1].data, "us"))  # the next link of a chain
-        self.assertEqual([False, True, False], [one.is_transactional for one in self.batches(hub)])
-        self.assertEqual([batch.records] * 3, [one.records for one in self.batches(hub)])
+        self.assertEqual(0, self.send(hub, self.batches(hub)[0].data, "us"))  # the next link of a chain
+        self.assertEqual([False, False], [one.is_transactional for one in self.batches(hub)])
+        self.assertEqual([batch.records] * 2, [one.records for one in self.batches(hub)])
         self.assertEqual(INVALID_RECORD, self.send(hub, marker.data))
         wait_for_log(self.proxy, hub, "control batch", "leave out commit and abort markers")
 
-    def test_an_aborted_transaction_raises_a_warning_until_the_listener_declares_or_refuses_it(self):
-        source, hub = self.topic("aborted"), self.topic("aborted-hub")
-        source_topics.produce_transaction(self.cluster, source, source_topics.records(5), commit=False)
+    def test_an_application_that_moves_to_a_listener_inside_its_transaction_stores_nothing(self):
+        hub = self.topic("moved")
+        with admin.transaction(self.cluster, hub, commits=False) as options:
+            transactional_id = options.pop("transactional_id")
+            batch = kafka_batch.build(source_topics.records(5), **options)
+            self.assertEqual(INVALID_RECORD, self.send(hub, batch, transactional_id=transactional_id))
+        self.assertEqual([True], [one.is_control for one in self.batches(hub)])
+        wait_for_log(self.proxy, hub, "batch refused", "restart that application")
+
+    def test_a_transactional_batch_is_refused_until_the_listener_declares_it_committed(self):
+        source, hub = self.topic("declared"), self.topic("declared-hub")
+        source_topics.produce_transaction(self.cluster, source, source_topics.records(5))
         batch, _ = self.batches(source)
-        listener, admin = Source("eu", kafka.random_cluster_id()), ports.free_ports()
-        extra = {"admin": {"listen": f"127.0.0.1:{admin}"}, "state": {"topic": "copied-state", "partitions": 1}}
+        listener = Source("eu", kafka.random_cluster_id())
+        extra = {"state": {"topic": "copied-state", "partitions": 1}}
         self.proxy = self.enterContext(Mirrorpid([listener], self.cluster.bootstrap, extra))
-        self.assertEqual(0, self.send(hub, batch.data))
-        wait_for_log(self.proxy, hub, "aborted records", "isolation.level=read_committed")
-        self.assertEqual(1, prometheus.scrape(admin)["mirrorpid_transactions_undeclared"])
+        self.assertEqual(INVALID_RECORD, self.send(hub, batch.data))
+        wait_for_log(self.proxy, hub, "batch refused", "of a source's transaction", "isolation.level=read_committed")
         for value, error in (("committed", 0), ("refuse", INVALID_RECORD)):
             listener.extra["transactions"] = value
             self.proxy.replace_config()
             subprocess.run([program(), "reload", "--process", str(self.proxy.process.pid)], check=True, timeout=120)
             self.assertEqual(error, self.send(hub, batch.data))
-            self.assertEqual(0, prometheus.scrape(admin)["mirrorpid_transactions_undeclared"])
-        self.assertEqual(1, self.proxy.log().count("consumers get aborted records"))
-        wait_for_log(self.proxy, "batch refused", "of a source's transaction")
         self.assertEqual(0, self.send(hub, kafka_batch.build(source_topics.records(1))))
-        self.assertEqual(11, self.cluster.end_offset(hub, 0))
+        self.assertEqual(6, self.cluster.end_offset(hub, 0))
 
     def test_a_tombstone_loses_the_sources_delete_horizon(self):
         hub = self.topic("horizon")
@@ -111,11 +116,11 @@ class CopiedBatches:
         stamped = self.fill(self.topic("stamped", {"message.timestamp.type": "LogAppendTime"}))
         before = prometheus.scrape(self.admin)["mirrorpid_batches_refused_total"]
         for records, error, reason, remedy in [
-            (self.batches("copied-compacted")[1].data, INVALID_RECORD, "offsets without records", "batches: rebuild"),
-            (kafka_batch.build([]), INVALID_RECORD, "has no records", "batches: rebuild"),
+            (self.batches("copied-compacted")[1].data, INVALID_RECORD, "offsets without records", "batches: keep"),
+            (kafka_batch.build([]), INVALID_RECORD, "has no records", "batches: keep"),
             (plain[0].data + plain[1].data, INVALID_RECORD, "several batches", "one batch per partition"),
             (old_message(), INVALID_RECORD, "before Kafka 0.11", "message.format.version"),
-            (stamped[1].data, INVALID_TIMESTAMP, "has LogAppendTime", "batches: rebuild"),
+            (stamped[1].data, INVALID_TIMESTAMP, "has LogAppendTime", "batches: keep"),
         ]:
             with self.subTest(reason):
                 self.assertEqual(error, self.send(hub, records))

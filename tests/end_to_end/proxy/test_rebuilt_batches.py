@@ -1,4 +1,4 @@
-"""A copier that sends compacted and LogAppendTime topics through listeners with `batches: rebuild`."""
+"""A copier that sends compacted and LogAppendTime topics through listeners, which rebuild their batches."""
 
 import time
 import unittest
@@ -27,7 +27,7 @@ def now():
 
 
 def listener(name):
-    return Source(name, kafka.random_cluster_id(), extra={"batches": "rebuild"})
+    return Source(name, kafka.random_cluster_id())
 
 
 def send(address, topic, *batches):
