@@ -181,11 +181,6 @@ void check_who_borrows(Reader& reader, const Config& config, const Destination& 
     if (source.destination_certificate && !tls)
       reader.complain(source.destination_certificate_place,
                       "'destination_certificate' needs TLS to the destination: '" + key + ".tls'");
-    if (source.destination_certificate && source.allow_clients.empty() &&
-        !(source.tls && !source.tls->client_ca_file.empty()))
-      reader.warn(source.destination_certificate_place,
-                  "whoever reaches this listener acts at the destination with this certificate: name them in "
-                  "'allow_clients', or ask them for certificates ('tls.client_ca_file')");
     const bool lends = tls && !tls->certificate.cert_file.empty() && !tls->certificate.key_file.empty() &&
                        !source.destination_certificate;
     if (!lends || (source.tls && !source.tls->client_ca_file.empty())) continue;
@@ -198,6 +193,16 @@ void check_who_borrows(Reader& reader, const Config& config, const Destination& 
                                         ".tls."
                                         "lend_certificate: true' if all who reach this listener may do so");
   }
+}
+
+// A source's own certificate is shown to both clusters of a switch, so this is checked once.
+void check_who_gets_own_certificate(Reader& reader, const Source& source) {
+  const bool restricts_clients =
+      source.identify || !source.allow_clients.empty() || (source.tls && !source.tls->client_ca_file.empty());
+  if (source.destination_certificate && !restricts_clients)
+    reader.complain(source.destination_certificate_place,
+                    "whoever reaches this listener would act at the brokers with this certificate: ask clients for "
+                    "certificates ('tls.client_ca_file'), or list their addresses in 'allow_clients'");
 }
 
 Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
@@ -243,6 +248,8 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   if (const Entry* entry = section.find("limits")) config.limits = read_limits(reader, *entry);
   ports.check(reader);
   for (const auto* cluster : clusters_of(config)) check_who_borrows(reader, config, *cluster);
+  if (config.destination.tls)  // otherwise such a certificate is refused already
+    for (const auto& source : config.sources) check_who_gets_own_certificate(reader, source);
   return config;
 }
 

@@ -276,8 +276,9 @@ class TlsPreflight(CommandCase):
             {"cert_file": one / "peer.pem", "key_file": one / "peer.key"} for one in (self.authority, self.unrelated)
         )
         tls = right | {"ca_file": self.authority / "ca.pem", "lend_certificate": True}
-        for files, exit_code, pattern in ((right, 0, "usable, but see"), (wrong, 3, "certificate of source eu")):
-            result = self.check({"destination_certificate": files}, bootstrap_servers=[broker.address], tls=tls)
+        for files, exit_code, pattern in ((right, 0, "no problems"), (wrong, 3, "certificate of source eu")):
+            source = {"destination_certificate": files, "allow_clients": ["127.0.0.1"]}
+            result = self.check(source, bootstrap_servers=[broker.address], tls=tls)
             self.assert_result(result, exit_code, pattern)
 
     def test_plaintext_at_a_tls_listener_names_the_setting(self):

@@ -103,8 +103,9 @@ class Doors(unittest.TestCase):
             self.cluster.create_topic(f"{name}-orders")
             rights = {secured.TOPIC: [secured.WRITE]}
             secured.allow(self.cluster, rights, principal=f"User:CN={name}", name=f"{name}-orders")
-        other = Source("us", OTHER_SOURCE_ID, extra={"destination_certificate": self.certificate("us")})
-        own = {"destination_certificate": self.certificate("eu")}
+        local = {"allow_clients": ["127.0.0.0/8"]}
+        other = Source("us", OTHER_SOURCE_ID, extra=local | {"destination_certificate": self.certificate("us")})
+        own = local | {"destination_certificate": self.certificate("eu")}
         tls = {**self.certificate("broker"), "lend_certificate": True}
         proxy = self.proxy("mutual", own, tls, more_sources=[other])
         for source, allowed, denied in (("eu", "eu-orders", "us-orders"), ("us", "us-orders", "eu-orders")):
