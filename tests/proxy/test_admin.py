@@ -75,6 +75,29 @@ class Admin(AdminCase):
         self.assertEqual(self.ask("/livez", "HEAD"), (200, ""))
 
 
+class HostNames(AdminCase):
+    def status_for(self, host, path="/api/v1/status", method="GET"):
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
+        self.addCleanup(connection.close)
+        connection.putrequest(method, path, skip_host=True)
+        if host is not None:
+            connection.putheader("Host", host)
+        connection.endheaders()
+        return connection.getresponse().status
+
+    def test_on_loopback_only_localhost_and_addresses_are_served(self):
+        self.start(self.enterContext(ScriptedBroker()))
+        for host in ("localhost", "LocalHost:9464", "127.0.0.1", "10.1.2.3:80", "[::1]", "[::1]:9464", None):
+            with self.subTest(host=host):
+                self.assertEqual(self.status_for(host), 200)
+        for host in ("site.example", "site.example:9464", "localhost.example", "127.0.0.1.example", "[::1%x].example"):
+            with self.subTest(host=host):
+                self.assertEqual(self.status_for(host), 403)
+        for path, method in (("/", "GET"), ("/metrics", "GET"), ("/drain", "POST")):
+            with self.subTest(path=path):
+                self.assertEqual(self.status_for("site.example", path, method), 403)
+
+
 class NotReady(AdminCase):
     def test_a_destination_that_does_not_answer_is_not_ready_and_becomes_ready(self):
         port = ports.free_ports()

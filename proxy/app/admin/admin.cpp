@@ -41,7 +41,14 @@ struct Shown {
   const Service& service;
   std::function<void()> drain;
   SampleHistory history = {};
+  bool is_on_loopback = false;
 };
+
+bool is_loopback(const tcp::endpoint& endpoint) {
+  // An IPv4 address can be written as an IPv6 address, which Asio does not count as loopback.
+  ErrorCode ignored;
+  return asio::ip::make_address(config::canonical_host(endpoint.address().to_string()), ignored).is_loopback();
+}
 
 // Or in the same container's network.
 bool is_on_this_machine(const tcp::endpoint& peer) {
@@ -53,6 +60,17 @@ bool is_on_this_machine(const tcp::endpoint& peer) {
 bool is_passed_on(const Request& request) {
   return std::ranges::any_of(std::initializer_list<std::string_view>{"Origin", "Forwarded", "X-Forwarded-For", "Via"},
                              [&](auto field) { return request.count(field) != 0; });
+}
+
+// A web page can make its own name resolve to loopback (DNS rebinding), and then read the responses. Its requests still
+// have that name. A request without Host is no browser's.
+bool names_this_machine(const Request& request) {
+  std::string host(request[http::field::host]);
+  if (const auto colon = host.find_last_of(":]"); colon != std::string::npos && host[colon] == ':') host.resize(colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  // parse_ip_address() would ignore all that follows a percent sign.
+  const bool is_address = host.find('%') == std::string::npos && config::parse_ip_address(host).has_value();
+  return host.empty() || is_address || beast::iequals(host, "localhost");
 }
 
 void answer_to_drain(const Request& request, Response& response, const tcp::endpoint& peer, const Shown& shown) {
@@ -114,7 +132,10 @@ Response answer(const Request& request, const tcp::endpoint& peer, const Shown& 
   const auto& service = shown.service;
   const auto lock = service.lock();
   const std::string path(request.target().substr(0, request.target().find('?')));
-  if (path == "/drain" && request.method() == http::verb::post) {
+  if (shown.is_on_loopback && !names_this_machine(request)) {
+    response.result(http::status::forbidden);
+    response.body() = "on a loopback address, the header Host must be localhost or an IP address\n";
+  } else if (path == "/drain" && request.method() == http::verb::post) {
     answer_to_drain(request, response, peer, shown);
   } else if (path == "/drain") {
     response.result(http::status::method_not_allowed);
@@ -221,6 +242,9 @@ class Admin::Endpoint {
     auto error = bound ? ErrorCode() : bound.error();
     if (bound) bound->listen(asio::socket_base::max_listen_connections, error);
     if (error) return error;
+    const auto own = bound->local_endpoint(error);
+    if (error) return error;
+    shown_.is_on_loopback = is_loopback(own);
     acceptor_ = std::move(*bound);
     asio::co_spawn(io_, accept(*acceptor_, shown_), asio::detached);
     return {};
