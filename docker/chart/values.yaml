@@ -34,7 +34,7 @@ service:
 # examples/gateway.yaml. The pods then see the Gateway's addresses, unless it sends the PROXY protocol.
 tlsRoute:
   parentRefs: []  # the Gateways; empty: no route
-  hostnames: []   # empty: the sources' `tls.server_names`, and a wildcard for their nodes, such as *.hub.example
+  hostnames: []   # empty: a wildcard for the sources' nodes, and their other names. Each 16 get a route
 
 # docs/deployment.md has the formula for the memory limit.
 resources:

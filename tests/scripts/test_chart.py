@@ -109,9 +109,10 @@ def with_mounts(manifests):
     path = configuration(manifests)
     authority = Authority()
     authority.issue("hub", "DNS:*.hub.example", days=90)
-    files = {"hub-tls/tls.crt": "hub.pem", "hub-tls/tls.key": "hub.key", r"client-cas/\S+": "ca.pem"}
+    files = {"hub-tls/tls.crt": "hub.pem", "hub-tls/tls.key": "hub.key"}
     for mounted, name in files.items():
         path.write_text(re.sub(f"/etc/mirrorpid-secrets/{mounted}", authority / name, path.read_text()))
+    path.write_text(re.sub(r"/etc/mirrorpid-secrets/client-cas/\S+", lambda _: Authority() / "ca.pem", path.read_text()))
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
         (folder / "billing.properties").write_text(
@@ -175,11 +176,25 @@ class Chart(unittest.TestCase):
 
         self.assertIn("{name: kafka, port: 443}", route({"service": {"name": "kafka"}}))
         self.assertIn('parentRefs: [{"name":"public","namespace":"gateways","sectionName":"kafka"}]', route({}))
-        self.assertEqual(hostnames({}), ["*.hub.example", "eu.hub.example", "us.hub.example"])
+        self.assertEqual(hostnames({}), ["*.hub.example"])
         deep = {"config": {"sources": [named_source("eu", "b{node}-x.EU.hub.example:443")]}}
         self.assertEqual(hostnames(deep), ["*.eu.hub.example", "eu.hub.example"])
+        nested = [named_source("eu", "b{node}.eu.hub.example:443"), named_source("us", "us-{node}.hub.example:443")]
+        self.assertEqual(hostnames({"config": {"sources": nested}}), ["*.hub.example"])
         variable = {"config": {"sources": [named_source("eu", "eu-{node}.${DOMAIN}:443")]}}
         self.assertEqual(hostnames(variable | {"tlsRoute": {"hostnames": ["*.example"]}}), ["*.example"])
+
+    def test_no_route_has_more_than_the_16_names_that_gateway_api_allows(self):
+        sites = [f"site{number}" for number in range(20)]
+        sources = [named_source(site, f"b{{node}}.{site}.hub.example:443") for site in sites]
+        text = self.render("-f", GATEWAY, "-f", values_file({"config": {"sources": sources}})).read_text()
+        routes = dict(re.findall(r"kind: TLSRoute\nmetadata:\n  name: (\S+).*?hostnames: (\[.*?\])", text, re.DOTALL))
+        sizes = {name: len(json.loads(names)) for name, names in routes.items()}
+        self.assertEqual(sizes, {"mirrorpid-apps": 16, "mirrorpid-apps.2": 16, "mirrorpid-apps.3": 8})
+        self.assertCountEqual(
+            [name for names in routes.values() for name in json.loads(names)],
+            [f"{prefix}{site}.hub.example" for site in sites for prefix in ("", "*.")],
+        )
 
     def test_the_notes_name_the_bootstrap_server_of_a_shared_port(self):
         result = helm("install", "apps", CHART, "--dry-run=client", "-f", GATEWAY)

@@ -73,7 +73,19 @@
 {{- fail (printf "a route cannot have the name %s: list the names in tlsRoute.hostnames" .) }}
 {{- end }}
 {{- end }}
-{{- $names | uniq | toJson }}
+{{- /* A wildcard also covers names with several more labels, and other wildcards. */}}
+{{- $all := dict }}
+{{- range $names }}{{ $_ := set $all . true }}{{ end }}
+{{- $needed := dict }}
+{{- range $name := keys $all }}
+{{- $_ := set $needed $name true }}
+{{- $labels := splitList "." $name }}
+{{- range untilStep 1 (len $labels) 1 }}
+{{- $wildcard := slice $labels . | join "." | print "*." }}
+{{- if and (ne $wildcard $name) (hasKey $all $wildcard) }}{{ $_ := unset $needed $name }}{{ end }}
+{{- end }}
+{{- end }}
+{{- keys $needed | sortAlpha | toJson }}
 {{- end }}
 
 {{/* A JSON list of {port, target}: where clients connect, and where the pod listens. */}}
