@@ -10,23 +10,31 @@ from tests.support.process import temporary_directory
 class Authority:
     """Certificates by the openssl command: `NAME.pem` and `NAME.key`, signed by `ca.pem`."""
 
-    def __init__(self):
+    def __init__(self, parent=None):
+        """With a `parent`, it is an issuing CA below that root, and its certificates come with their chain."""
+        self._parent = parent
         self.directory = temporary_directory("tls-")
         usage = ["-addext", "keyUsage=critical,keyCertSign,cRLSign"]  # Python from 3.13 on asks for it
-        subject = ["-days", "2", "-subj", "/CN=tests", "-out", self / "ca.pem"]
-        self._openssl("req", "-x509", *self._new_key("ca"), *usage, *subject)
+        subject = ["-days", "2", "-subj", "/CN=issuing" if parent else "/CN=tests", "-out", self / "ca.pem"]
+        signer = ["-CA", parent / "ca.pem", "-CAkey", parent / "ca.key"] if parent else []
+        self._openssl("req", "-x509", *self._new_key("ca"), *usage, *subject, *signer)
 
     def __truediv__(self, name):
         return str(self.directory / name)
 
     def issue(self, name, subject_alternatives="DNS:localhost,IP:127.0.0.1", days=2, subject=None):
-        """`days`: 0 for one that has expired a second later."""
-        extensions = f"subjectAltName={subject_alternatives}\nauthorityKeyIdentifier=keyid\n"
+        """`days`: 0 for one that has expired a second later. `subject_alternatives`: None for only a common name."""
+        extensions = "authorityKeyIdentifier=keyid\n"
+        if subject_alternatives:
+            extensions += f"subjectAltName={subject_alternatives}\n"
         (self.directory / f"{name}.ext").write_text(extensions)
         self._openssl("req", "-new", *self._new_key(name), "-subj", subject or f"/CN={name}", "-out", self / f"{name}.csr")
         signer = ["-CA", self / "ca.pem", "-CAkey", self / "ca.key", "-CAcreateserial"]
         files = ["-in", self / f"{name}.csr", "-extfile", self / f"{name}.ext", "-out", self / f"{name}.pem"]
         self._openssl("x509", "-req", "-days", str(days), *signer, *files)
+        if self._parent:
+            with open(self / f"{name}.pem", "a") as chain:
+                chain.write((self.directory / "ca.pem").read_text())
 
     def issue_briefly(self, name, seconds):
         """A client's certificate. `openssl x509` counts only whole days, so this takes `openssl ca`."""

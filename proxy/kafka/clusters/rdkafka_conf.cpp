@@ -53,7 +53,7 @@ int accepts_cluster(const char* bootstrap_servers, const char* broker, const cha
   return ClusterPin::of(bootstrap_servers)->accept(broker, cluster_id) ? 1 : 0;
 }
 
-// Implements ClientTls::trusts_intermediates.
+// A trusted CA need not be a root, as on the connections that use ClientTls.
 int accept_trusted_intermediate(rd_kafka_t*, const char*, std::int32_t, int* error, int, const char*, std::size_t,
                                 char*, std::size_t, void*) {
   if (*error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) *error = X509_V_OK;
@@ -118,7 +118,7 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
       backoff > number_in(conf, "reconnect.backoff.max.ms"))
     set("reconnect.backoff.max.ms", std::to_string(backoff));
   for (const auto& [name, value] : security->librdkafka) set(name, value);
-  if (const auto& tls = security->tls; tls && tls->checks_certificate && tls->trusts_intermediates)
+  if (const auto& tls = security->tls; tls && tls->checks_certificate)
     rd_kafka_conf_set_ssl_cert_verify_cb(conf.get(), accept_trusted_intermediate);
   if (const auto& login = security->login; login && (login->credentials || !login->token_file.empty()))
     conf.login = std::make_shared<const Login>(*login);

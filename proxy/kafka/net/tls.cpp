@@ -148,6 +148,7 @@ int accept_any_host(int is_valid, X509_STORE_CTX* context) {
 }
 
 // OpenSSL reports this error only for a chain that reaches a trusted certificate whose own issuer is unknown.
+// X509_V_FLAG_PARTIAL_CHAIN would do, but librdkafka cannot set it, and both clients must trust the same brokers.
 template <bool checks_host>
 int accept_trusted_intermediate(int is_valid, X509_STORE_CTX* context) {
   if (X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
@@ -157,10 +158,8 @@ int accept_trusted_intermediate(int is_valid, X509_STORE_CTX* context) {
 }
 
 Result<> verify_peers(SSL_CTX* context, const ClientTls& tls) {
-  SSL_verify_cb callback = tls.checks_host ? nullptr : accept_any_host;
-  if (tls.trusts_intermediates)
-    callback = tls.checks_host ? accept_trusted_intermediate<true> : accept_trusted_intermediate<false>;
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, callback);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER,
+                     tls.checks_host ? accept_trusted_intermediate<true> : accept_trusted_intermediate<false>);
 
   auto* store = SSL_CTX_get_cert_store(context);
   const auto trust = [&](X509* certificate, int) { return X509_STORE_add_cert(store, certificate); };
@@ -216,6 +215,8 @@ Result<TlsContext> make_listener_tls(const config::ListenerTls& tls, NameCheck n
   if (!tls.client_ca_file.empty()) {
     if (SSL_CTX_load_verify_locations(context.get(), tls.client_ca_file.c_str(), nullptr) != 1)
       return cannot_use("client CA", tls.client_ca_file);
+    // OpenSSL otherwise needs the root in the file too, which would admit the clients of the root's other CAs.
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
     SSL_CTX_set_client_CA_list(context.get(), SSL_load_client_CA_file(tls.client_ca_file.c_str()));
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   }

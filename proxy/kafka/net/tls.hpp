@@ -14,14 +14,13 @@ struct FreeTlsContext {
 };
 using TlsContext = std::unique_ptr<SSL_CTX, FreeTlsContext>;
 
-// What a client trusts, and what it shows. An empty name: not given.
+// What a client trusts, and what it shows. An empty name: not given. A trusted CA need not be a root.
 struct ClientTls {
   std::string ca_file = {};  // empty: the system's certificate authorities
   config::Certificate certificate = {};
   config::TlsTerms terms = {};
   bool checks_certificate = true;
   bool checks_host = true;                   // that the certificate names the host
-  bool trusts_intermediates = false;         // a trusted CA need not be a root, as in Java's truststores
   std::string ca_pem = {};                   // trusted in addition to ca_file
   std::string chain_pem = {}, key_pem = {};  // instead of the files of `certificate`
   std::string crl_file = {};

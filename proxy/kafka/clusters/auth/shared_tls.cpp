@@ -24,8 +24,8 @@ std::vector<std::string> settings_of(const ClientTls& tls) {
           tls.cipher_list,
           tls.curves,
           tls.signature_algorithms,
-          fmt::format("{} {} {} {} {}", tls.checks_certificate, tls.checks_host, tls.trusts_intermediates,
-                      static_cast<int>(tls.terms.min_version), tls.terms.ciphers)};
+          fmt::format("{} {} {} {}", tls.checks_certificate, tls.checks_host, static_cast<int>(tls.terms.min_version),
+                      tls.terms.ciphers)};
 }
 
 }  // namespace

@@ -98,8 +98,8 @@ Result<> read_trust(const Settings& settings, const std::string& prefix, ClientT
   const auto truststore = prefix + ".truststore";
   const auto store = read_binary_store(settings, truststore, std::nullopt);
   if (!store) return store.error();
-  tls.trusts_intermediates = settings.has(truststore + ".location") || settings.has(truststore + ".certificates");
-  if (tls.trusts_intermediates) tls.ca_file = *store ? "" : settings.get(truststore + ".location");
+  if (settings.has(truststore + ".location") || settings.has(truststore + ".certificates"))
+    tls.ca_file = *store ? "" : settings.get(truststore + ".location");
   tls.ca_file = settings.get(prefix + ".ca.location", tls.ca_file);
   if (tls.ca_file == "probe") tls.ca_file.clear();  // librdkafka's word for the system's CAs
   tls.ca_pem = reflow_pem(settings.get(prefix + ".ca.pem", settings.get(truststore + ".certificates")));
