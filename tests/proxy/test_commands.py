@@ -271,6 +271,42 @@ class HealthWithoutListeners(CommandCase):
         self.assertIn("`admin.listen`", err)
 
 
+class Certificates(CommandCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.authority = Authority()
+        cls.authority.issue("own")
+
+    def file(self, top=None, **keys):
+        nodes = {"advertise": "localhost", "first_port": 21001, "count": 2}
+        source = {"name": "eu", "cluster_id": CLUSTER_ID, "listen": "127.0.0.1:21000", "nodes": nodes} | keys
+        destination = {"bootstrap_servers": ["127.0.0.1:9"], "tls": {"ca_file": self.authority / "ca.pem"}}
+        config = {"version": 1, "state": "off", "destination": destination, "sources": [source]}
+        return self.write(json.dumps(config | (top or {})))
+
+    def test_a_source_s_certificate_is_not_lent_to_everybody(self):
+        own = {"destination_certificate": self.authority.files("own")}
+        peer = {"bootstrap_servers": ["127.0.0.1:8"], "tls": {"ca_file": self.authority / "ca.pem"}}
+        for top in ({}, {"switch": {"peer": peer}}):
+            with self.subTest(top=top):
+                code, _, err = run("check", "--config", self.file(top, **own))
+                self.assertEqual((code, err.count("whoever reaches this listener")), (2, 1), err)
+        tls = self.authority.files("own") | {"client_ca_file": self.authority / "ca.pem"}
+        for keys in ({"tls": tls}, {"allow_clients": ["10.0.0.0/8"]}):
+            with self.subTest(keys=keys):
+                code, _, err = run("check", "--config", self.file(**own, **keys))
+                self.assertEqual((code, err), (0, ""))
+
+    def test_a_listener_s_certificate_with_its_host_only_as_common_name_is_a_warning(self):
+        cases = ((None, "localhost", True), ("IP:127.0.0.1", "localhost", True), ("IP:127.0.0.1", "127.0.0.1", False))
+        for names, host, warns in cases:
+            with self.subTest(names=names, host=host):
+                self.authority.issue("localhost", names)
+                nodes = {"advertise": host, "first_port": 21001, "count": 2}
+                code, _, err = run("check", "--config", self.file(tls=self.authority.files("localhost"), nodes=nodes))
+                self.assertEqual((code, "Go clients ignore the common name" in err), (0, warns), err)
+
+
 class Check(CommandCase):
     def test_a_good_file_is_told_in_text_and_json(self):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")

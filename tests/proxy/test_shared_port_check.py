@@ -1,5 +1,8 @@
 """What `check` says of a file with routing by SNI."""
 
+import json
+import pathlib
+import re
 import unittest
 
 from tests.proxy.peers import CLUSTER_ID, OTHER_CLUSTER_ID
@@ -26,6 +29,7 @@ class Check(CommandCase):
                 "listen": "127.0.0.1:9443",
                 "nodes": f'{{advertise: "{name}-{{node}}.hub.example:443"}}',
                 "tls": self.tls(f"{name}.hub.example"),
+                "allow_clients": "[10.1.0.0/16]" if name == "eu" else "[10.2.0.0/16]",
             }
             self.lines.append(f"  - name: {name}")
             self.lines += [f"    {key}: {value}" for key, value in (keys | changes).items() if value]
@@ -91,6 +95,68 @@ class Check(CommandCase):
                 self.assertEqual(code, 0, err)
                 (warning,) = [line for line in (out + err).splitlines() if "does not cover" in line]
                 self.assertIn(name, warning)
+
+
+class SharedClients(CommandCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.root = Authority()
+        cls.root.issue("hub", "DNS:*.hub.example")
+        cls.sites = [Authority(cls.root) for _ in range(2)]
+
+    def trusting(self, *authorities):
+        """The keys of a source with a `client_ca_file` of its own."""
+        path = self.directory / f"ca-{len(list(self.directory.iterdir()))}.pem"
+        path.write_text("".join(pathlib.Path(one / "ca.pem").read_text() for one in authorities))
+        return {"tls": {"client_ca_file": str(path)}}
+
+    def groups(self, *all_keys):
+        """The sources that each warning names, for the sources s0, s1 and so on with these keys."""
+        sources = []
+        for number, keys in enumerate(all_keys):
+            name = f"s{number}"
+            source = {"name": name, "cluster_id": name, "region": number, "listen": "127.0.0.1:9443"} | keys
+            tls = self.root.files("hub") | {"server_names": [f"{name}.hub.example"]} | keys.get("tls", {})
+            sources.append(source | {"nodes": {"advertise": f"{name}-{{node}}.hub.example"}, "tls": tls})
+        destination = {"bootstrap_servers": ["127.0.0.1:9"]}
+        if any("identify" in keys for keys in all_keys):
+            destination["logins"] = str(self.directory)
+        config = {"version": 1, "state": "off", "destination": destination, "sources": sources}
+        code, _, err = run("check", "--config", self.write(json.dumps(config)))
+        self.assertEqual(code, 0, err)
+        return sorted(re.findall("the sources (.*) have one port and can admit the same clients", err))
+
+    def test_issuing_cas_separate_sources_unless_their_root_is_trusted_too(self):
+        a, b = self.sites
+        self.assertEqual(self.groups(self.trusting(a), self.trusting(b)), [])
+        self.assertEqual(self.groups(self.trusting(a, self.root), self.trusting(b, self.root)), ["s0, s1"])
+        self.assertEqual(self.groups(self.trusting(a), self.trusting(self.root)), ["s0, s1"])
+
+    def test_a_source_without_a_ca_admits_the_clients_of_all_others_of_its_port(self):
+        self.assertEqual(self.groups(self.trusting(self.sites[0]), {}, {"listen": "127.0.0.1:9444"}), ["s0, s1"])
+
+    def test_each_group_gets_one_warning(self):
+        a, b = map(self.trusting, self.sites)
+        first, second = self.groups(*[a] * 30, b, self.trusting(self.sites[1]))
+        self.assertRegex(first, "^s0, .* and 20 more$")
+        self.assertEqual(second, "s30, s31")
+
+    def test_networks_separate_sources_unless_they_overlap(self):
+        for one, other, overlap in (
+            (["10.1.0.0/16", "127.0.0.1"], ["10.2.0.0/16", "127.0.0.1"], False),  # loopback is for `health`
+            (["10.1.0.0/16"], ["::/0"], False),
+            (["10.1.2.3"], ["fd00::/8", "10.0.0.0/8"], True),
+            (["10.1.0.0/16", "127.0.0.1"], ["127.0.0.1"], True),
+        ):
+            with self.subTest(one=one, other=other):
+                groups = self.groups({"allow_clients": one}, {"allow_clients": other})
+                self.assertEqual(groups, ["s0, s1"] if overlap else [])
+
+    def test_subjects_separate_the_sources_of_one_ca(self):
+        (self.directory / "app.properties").write_text("security.protocol=PLAINTEXT\n")
+        ca = {"tls": {"client_ca_file": self.root / "ca.pem"}}
+        sources = [ca | {"identify": {"subjects": {f"CN={name}": "app"}}} for name in ("eu", "us", "eu")]
+        self.assertEqual(self.groups(*sources), ["s0, s2"])
 
 
 if __name__ == "__main__":

@@ -60,7 +60,8 @@ class Configurations(unittest.TestCase):
         (text,) = pages.code_blocks(pages.Page("docs/proxy.md", {}).sections["Across networks"], "yaml")
         authority = Authority()
         path = authority.directory / "proxy.yaml"
-        path.write_text(re.sub(r"_file: (?:\w+-)?", f"_file: {authority.directory}/", text))
+        text = re.sub(r"_file: hub", f"_file: {authority / 'hub'}", text)
+        path.write_text(re.sub(r"\w+-ca\.pem", lambda _: Authority() / "ca.pem", text))
         authority.issue("hub", "DNS:*.hub.example", days=90)
         result = run_check(path)
         self.assertEqual((result.returncode, result.stderr), (0, ""))

@@ -13,6 +13,8 @@
 #include "proxy/kafka/clusters/auth/client_properties.hpp"
 #include "proxy/kafka/clusters/auth/registry_settings.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
+#include "proxy/relay/preflight/certificate_names.hpp"
+#include "proxy/relay/preflight/shared_clients.hpp"
 #include "proxy/relay/server/certificates.hpp"
 #include "proxy/relay/server/server.hpp"
 
@@ -110,13 +112,9 @@ Judged judge_configuration(const std::string& path) {
   for (const auto& [setting, valid_until, lifetime] : certificate_ends(loaded.config))
     if (valid_until < std::chrono::system_clock::now())
       judged.warnings.push_back(fmt::format("the certificate of {} has expired", setting));
-  for (const auto& source : file.sources)
-    if (const auto names = uncovered_names(source); !names.empty())
-      judged.warnings.push_back(to_string(config::Problem{
-          source.nodes_place,
-          fmt::format("the certificate of source '{}' does not cover {}, so clients that check host names cannot "
-                      "connect. The names of all nodes need a wildcard, which stands for a whole first label",
-                      source.name, fmt::join(names, ", "))}));
+  CertificateFiles files;
+  for (const auto warn : {warn_of_certificate_names, warn_of_shared_clients})
+    for (const auto& warning : warn(file.sources, files)) judged.warnings.push_back(to_string(warning));
   judged.is_empty = loaded.is_empty;
   judged.config = std::move(loaded.config);
   return judged;

@@ -17,7 +17,4 @@ struct CertificateEnd {
 // Of all that the configuration names, as the files are now. What cannot be read is left out: it is refused elsewhere.
 std::vector<CertificateEnd> certificate_ends(const config::Config& config);
 
-// Of a source whose nodes are reached by name, the names that its certificate does not cover, as the file has them.
-std::vector<std::string> uncovered_names(const config::Source& source);
-
 }  // namespace proxy
