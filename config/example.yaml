@@ -20,7 +20,7 @@ destination:
   #   key_password: ${KEY_PASSWORD}               # of an encrypted key; or key_password_file
   #   min_version: 1.3                            # 1.2 without it
   #   ciphers: [TLS_AES_256_GCM_SHA384]           # those of OpenSSL without it
-  #   server_name: kafka.example                  # without it: the host that is connected to; see `client` below
+  #   server_name: kafka.example                  # in the brokers' certificates, if not their hosts; see `client` below
 
   # librdkafka properties of the program's own connections, passed on as they are. Those of forwarded connections log in
   # by themselves: the proxy passes on what their clients send. With `tls` above, the protocol is SASL_SSL. A `server_name`
@@ -94,7 +94,8 @@ sources:
     # identify: {subjects: {"CN=billing,O=Acme": billing}}
     # identify: {everyone: billing}
 
-    # What brokers see of this source's clients, instead of destination.tls.cert_file.
+    # What brokers see of this source's clients, instead of destination.tls.cert_file. It needs tls.client_ca_file or
+    # allow_clients.
     # destination_certificate: {cert_file: /etc/mirrorpid/us-east.pem, key_file: /etc/mirrorpid/us-east.key}
     proxy_protocol:
       accept_from: [10.9.0.0/24]  # balancers that put a PROXY header before each connection

@@ -1,6 +1,7 @@
 """TLS on both sides: what clients connect to, and what is dialled."""
 
 import json
+import os
 import shutil
 import signal
 import ssl
@@ -23,7 +24,7 @@ from tests.proxy.peers import (
     records_of,
     wait_for_log,
 )
-from tests.support import mirrorpid
+from tests.support import mirrorpid, ports
 from tests.support.authority import Authority
 from tests.support.mapping import mapped, region_of
 from tests.support.process import wait_until
@@ -271,11 +272,100 @@ class ClientCertificates(TlsCase):
             client.sock.recv(1)
         wait_for_log(self.proxy, "TLS handshake failed")
 
-    def test_health_without_a_certificate_connects_and_says_so(self):
-        command = [mirrorpid.program(), "health", "--config", self.proxy.directory / "mirrorpid.yaml"]
+
+class IssuingAuthorities(TlsCase):
+    """One root has an issuing CA for each site."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.own, cls.other = Authority(cls.authority), Authority(cls.authority)
+        for site in (cls.own, cls.other):
+            site.issue("peer")
+
+    def client_of(self, issuer, name="peer"):
+        tls = self.authority.client_context()
+        tls.load_cert_chain(*issuer.files(name).values())
+        return self.client(tls)
+
+    def test_a_listener_admits_the_clients_of_its_issuing_ca_and_no_others_of_the_root(self):
+        self.start(listener=self.listener_tls(client_ca_file=self.own / "ca.pem"))
+        self.assert_works(self.client_of(self.own))
+        for issuer, name in ((self.other, "peer"), (self.authority, "friend")):
+            before = log_size(self.proxy)
+            with self.subTest(name=name), self.assertRaises((ssl.SSLError, ConnectionError)):
+                client = self.client_of(issuer, name)
+                client.send("ApiVersions", 0)
+                client.sock.recv(1)
+            wait_for_log(self.proxy, "TLS handshake failed", after=before)
+
+    def test_brokers_are_trusted_by_their_issuing_ca_alone(self):
+        self.start(broker_tls=self.own.server_context("peer"), destination={"tls": {"ca_file": self.own / "ca.pem"}})
+        self.assert_works(self.client())
+        wait_for_log(self.proxy, "node", "id=0")  # which librdkafka has asked for
+
+    def test_brokers_of_another_issuing_ca_are_not_trusted(self):
+        self.start(broker_tls=self.other.server_context("peer"), destination={"tls": {"ca_file": self.own / "ca.pem"}})
+        client = self.client()
+        client.send("ApiVersions", 0)
+        self.assertEqual(client.read_to_end(), b"")
+        wait_for_log(self.proxy, "unreachable", "TLS: ")
+        wait_for_log(self.proxy, "librdkafka", "certificate verify failed")
+        self.assertEqual((self.broker.dialled, self.broker.looks), (0, 0))
+
+
+class HealthWithClientCertificates(TlsCase):
+    def start_guarded(self, extra=None, **source):
+        self.broker = self.enterContext(ScriptedBroker())
+        keys = {"tls": self.listener_tls(client_ca_file=self.authority / "ca.pem"), **source}
+        sources = [mirrorpid.Source("eu", CLUSTER_ID, extra=keys)]
+        self.proxy = self.enterContext(proxy_for(self.broker, sources=sources, extra=extra))
+        wait_for_log(self.proxy, "node", "id=0")
+
+    def assert_health(self, code, text, *arguments, **changes):
+        """`changes`: top-level keys in which the file of `health` differs from that of the proxy."""
+        path = self.proxy.directory / "health.yaml"
+        path.write_text(json.dumps(self.proxy.config() | changes))
+        command = [mirrorpid.program(), "health", "--config", path, *arguments]
         done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
-        self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("certificate", done.stdout)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.assertIn(text, done.stdout)
+
+    def test_it_fails_as_soon_as_the_destination_is_dead(self):
+        for extra in ({}, {"admin": {"listen": f"127.0.0.1:{ports.free_ports()}"}}):
+            with self.subTest(extra=extra):
+                self.start_guarded(extra)
+                self.assert_health(0, "clients need a certificate")
+                self.broker.close()
+                self.assert_health(1, "the destination cannot serve its clients")
+                self.assertNotIn("TLS handshake failed", self.proxy.stop())
+
+    def test_it_fails_if_the_proxy_hangs(self):
+        self.start_guarded()
+        self.proxy.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.proxy.process.send_signal, signal.SIGCONT)
+        os.waitid(os.P_PID, self.proxy.process.pid, os.WSTOPPED)
+        self.assert_health(1, "no response within 100 ms", "--timeout-ms", "100")
+
+    def test_it_fails_if_the_listener_does_not_admit_it(self):
+        self.start_guarded(allow_clients=["10.0.0.0/8"])
+        self.assert_health(1, "eu 127.0.0.1")
+
+    def test_it_fails_if_no_broker_has_a_port(self):
+        self.start_guarded()
+        self.broker.nodes = {1001: self.broker.nodes[0]}
+        self.assert_health(1, "must include node 1001")
+
+    def test_a_dead_cluster_of_a_switch_passes_only_if_the_proxy_says_that_it_serves_the_other(self):
+        admin = {"listen": f"127.0.0.1:{ports.free_ports()}"}
+        self.start_guarded()
+        dead = {"bootstrap_servers": [f"127.0.0.1:{ports.free_ports()}"]}
+        self.assert_health(1, "needs `admin.listen`", switch={"peer": dead})
+        self.start_guarded({"admin": admin})
+        self.assert_health(0, "ok", switch={"peer": dead})
+        standby = self.enterContext(ScriptedBroker(cluster_id="standby"))
+        self.broker.close()
+        self.assert_health(1, "the destination cannot", switch={"peer": {"bootstrap_servers": [standby.address]}})
 
 
 class DestinationTls(TlsCase):
@@ -311,10 +401,11 @@ class DestinationTls(TlsCase):
         files = lambda name: {"cert_file": self.authority / f"{name}.pem", "key_file": self.authority / f"{name}.key"}
         self.broker = self.enterContext(ScriptedBroker(tls=self.authority.server_context("broker", asks=True)))
         tls = {"ca_file": self.authority / "ca.pem", **files("friend"), "lend_certificate": True}
+        own = {"destination_certificate": files("link"), "allow_clients": ["127.0.0.1"]}
         self.proxy = proxy_for(
             self.broker,
             sources=[
-                mirrorpid.Source("eu", CLUSTER_ID, extra={"destination_certificate": files("link")}),
+                mirrorpid.Source("eu", CLUSTER_ID, extra=own),
                 mirrorpid.Source("us", OTHER_CLUSTER_ID),
             ],
             extra={"destination": {"bootstrap_servers": [self.broker.address], "tls": tls}},
@@ -340,16 +431,28 @@ class DestinationTls(TlsCase):
         wait_for_log(self.proxy, "unreachable", "TLS: ")
         self.assertEqual(self.broker.dialled, 0)
 
-    def test_a_server_name_stands_for_the_host(self):
+    def test_a_server_name_is_the_certificate_s_name_but_sni_is_the_broker_s_host(self):
         self.authority.issue("named", "DNS:kafka.example")
-        self.start(
-            broker_tls=self.authority.server_context("named"),
-            destination={
-                "tls": {"ca_file": self.authority / "ca.pem", "server_name": "kafka.example"},
-                "client": {"ssl.endpoint.identification.algorithm": "none"},
-            },
-        )
-        self.assert_works(self.client())
+        for host, sent in (("localhost", "localhost"), ("127.0.0.1", None)):
+            with self.subTest(host=host):
+                names = set()
+                tls = self.authority.server_context("named")
+                tls.sni_callback = lambda _socket, name, _context, names=names: names.add(name)
+                self.broker = self.enterContext(ScriptedBroker(tls=tls))
+                self.broker.nodes = {0: (host, self.broker.port)}
+                destination = {
+                    "bootstrap_servers": [f"{host}:{self.broker.port}"],
+                    "tls": {"ca_file": self.authority / "ca.pem", "server_name": "kafka.example"},
+                    "client": {"ssl.endpoint.identification.algorithm": "none"},
+                }
+                self.proxy = self.enterContext(proxy_for(self.broker, extra={"destination": destination}))
+                wait_for_log(self.proxy, "node", "id=0")
+                for node in (None, 0):
+                    self.assert_works(self.client(node=node))
+                command = [mirrorpid.program(), "check", "--connect", "--config", self.proxy.directory / "mirrorpid.yaml"]
+                done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
+                self.assertNotIn("cannot forward", done.stdout + done.stderr)
+                self.assertEqual(names, {sent})
 
     def test_a_plain_broker_behind_a_tls_destination_is_told(self):
         self.start(destination={"tls": {"ca_file": self.authority / "ca.pem"}})

@@ -1,37 +1,21 @@
 #include <fmt/format.h>
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
-#include "config/server_names.hpp"
 #include "proxy/app/commands/configuration.hpp"
+#include "proxy/app/commands/health_probes.hpp"
 #include "proxy/app/console/commands.hpp"
 #include "proxy/base/output.hpp"
-#include "proxy/kafka/clusters/auth/http.hpp"
-#include "proxy/kafka/clusters/broker_connection.hpp"
 #include "proxy/kafka/net/connect.hpp"
-#include "proxy/kafka/net/run.hpp"
-#include "proxy/kafka/net/tls.hpp"
 
 namespace proxy {
 namespace {
-
-// Where the proxy can be reached from its own machine.
-config::HostPort own_address(const config::HostPort& listen) {
-  if (!config::is_wildcard(listen.host)) return listen;
-  return {listen.host.find(':') == std::string::npos ? "127.0.0.1" : "::1", listen.port};
-}
-
-// Empty if the service is ready.
-std::string ask_readiness(const config::HostPort& admin) {
-  const auto response = auth::send_http(
-      {.peer = "admin endpoint", .url = "http://" + to_string(admin) + "/readyz", .route = auth::HttpRoute::local});
-  if (!response) return response.error().reason;
-  return response->status == 200 ? "" : "not ready; /readyz says why";
-}
 
 struct AdvertisedAddress {
   config::HostPort address;
@@ -40,11 +24,12 @@ struct AdvertisedAddress {
 
 asio::awaitable<void> try_addresses(std::span<AdvertisedAddress> all, std::size_t& next,
                                     std::chrono::steady_clock::time_point deadline) {
+  const TlsPeer no_peer;
   while (next < all.size()) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     if (left.count() <= 0) break;
     auto& one = all[next++];
-    const auto connected = co_await connect(one.address, nullptr, "", left);
+    const auto connected = co_await connect(one.address, nullptr, no_peer, left);
     if (!connected) one.failure = connected.error().reason;
   }
 }
@@ -89,29 +74,11 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
   if (!config) return exit_usage;
   boost::json::array all;
   bool is_healthy = true;
+  HealthProbes probes(*config, timeout);
   const auto warnings = check_advertised(config->sources, timeout);
   for (const auto& source : config->sources) {
     const auto address = own_address(source.listen);
-    std::string reason;
-    std::string note;
-    asio::io_context io;
-    if (source.tls && !source.tls->client_ca_file.empty()) {
-      // A client certificate would be needed to ask further.
-      const auto connected = run(io, connect(address, nullptr, "", timeout));
-      if (!connected) reason = connected.error().reason;
-      if (connected && config->admin) reason = ask_readiness(own_address(config->admin->listen));
-      note = " (connected; clients need a certificate, so nothing was asked)";
-    } else {
-      const auto tls = source.tls ? make_unverified_tls() : nullptr;
-      ClientOptions options{"mirrorpid-health", timeout, tls.get()};
-      if (source.tls && !source.tls->server_names.empty())
-        options.server_name = config::example_name(source.tls->server_names.front());
-      const auto opened = run(io, BrokerConnection::open(address, options));
-      if (!opened) reason = opened.error().reason;
-      if (!opened && (opened.error().cause == FailureCause::closed || source.identify))
-        reason += "; the log of `mirrorpid serve` says why";
-      if (source.identify && !source.identify->passwords.empty()) note = " (no user's login was tried)";
-    }
+    const auto [reason, note] = probes.try_listener(source);
     is_healthy = is_healthy && reason.empty();
     if (format == Format::text)
       std::printf("%s %s: %s\n", source.name.c_str(), to_string(address).c_str(),
@@ -131,7 +98,7 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
     complain("nothing was checked: without a listener, `health` needs `admin.listen`");
   } else if (config->sources.empty()) {
     const auto address = own_address(config->admin->listen);
-    const auto reason = ask_readiness(address);
+    const auto reason = probes.ask_readiness();
     is_healthy = reason.empty();
     if (format == Format::text)
       std::printf("admin %s: %s\n", to_string(address).c_str(), is_healthy ? "ok" : reason.c_str());

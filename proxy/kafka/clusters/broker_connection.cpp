@@ -72,8 +72,8 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
   const auto* login = std::exchange(options.login, nullptr);  // the connection outlives it
   const auto deadline = Clock::now() + options.timeout;
   const config::HostPort target{options.ip_address.empty() ? address.host : options.ip_address, address.port};
-  const auto server_name = options.server_name.empty() ? address.host : options.server_name;
-  auto stream = co_await connect(target, options.tls, server_name, options.timeout);
+  const TlsPeer peer{address.host, options.server_name};
+  auto stream = co_await connect(target, options.tls, peer, options.timeout);
   if (!stream) co_return explain_tls_failure(stream.error(), options.tls_settings);
   if (options.user_timeout.count() > 0) (*stream)->set_user_timeout(options.user_timeout);
   auto opened = std::make_unique<BrokerConnection>(**stream, std::move(address), std::move(options));

@@ -237,12 +237,11 @@ std::string explain_unreachable(const config::Destination& destination, std::chr
   Result<TlsContext> tls = TlsContext();
   if (destination.tls) tls = make_destination_tls(*destination.tls, destination.tls->certificate);
   if (!tls) return tls.error().reason;
+  const TlsPeer peer{.certificate_name = destination.tls ? destination.tls->server_name : ""};
   asio::io_context io;
   std::vector<std::future<Result<std::unique_ptr<Stream>>>> attempts;
   for (const auto& server : destination.bootstrap_servers)
-    attempts.push_back(
-        asio::co_spawn(io, connect(server, tls->get(), destination.tls ? destination.tls->server_name : "", timeout),
-                       asio::use_future));
+    attempts.push_back(asio::co_spawn(io, connect(server, tls->get(), peer, timeout), asio::use_future));
   io.run();
   std::string text;
   for (std::size_t i = 0; i < attempts.size(); ++i) {

@@ -58,4 +58,18 @@ ClientHello read_client_hello(std::span<const std::byte> bytes) {
   return hello;
 }
 
+std::string write_client_hello(const std::string& server_name) {
+  const auto context = make_unverified_tls();
+  const std::unique_ptr<SSL, void (*)(SSL*)> ssl(SSL_new(context.get()), SSL_free);
+  if (!ssl) throw std::bad_alloc();
+  BIO* out = BIO_new(BIO_s_mem());
+  SSL_set_bio(ssl.get(), BIO_new(BIO_s_mem()), out);
+  if (!server_name.empty()) SSL_set_tlsext_host_name(ssl.get(), server_name.c_str());
+  SSL_connect(ssl.get());  // stops where it needs the server's response
+  std::string bytes(BIO_ctrl_pending(out), '\0');
+  BIO_read(out, bytes.data(), static_cast<int>(bytes.size()));
+  ERR_clear_error();
+  return bytes;
+}
+
 }  // namespace proxy

@@ -17,4 +17,7 @@ struct ClientHello {
 // It does none of a handshake's cryptography.
 ClientHello read_client_hello(std::span<const std::byte> bytes);
 
+// The first bytes of a handshake that asks for this name, or for none if it is empty.
+std::string write_client_hello(const std::string& server_name);
+
 }  // namespace proxy

@@ -86,7 +86,7 @@ void interleave(Resolver::Addresses& addresses) {
 }
 
 asio::awaitable<Result<std::unique_ptr<Stream>>> connect_and_handshake(config::HostPort address, SSL_CTX* tls,
-                                                                       std::string server_name, std::string preface) {
+                                                                       TlsPeer peer, std::string preface) {
   auto addresses = co_await Resolver::shared().resolve(address.host);
   if (!addresses) co_return Failure{"cannot resolve: " + addresses.error().reason};
   interleave(*addresses);
@@ -105,8 +105,8 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> connect_and_handshake(config::H
   const auto sent = stream->write(std::as_bytes(std::span(preface)));
   if (sent.size < preface.size()) co_return Failure{"cannot send a PROXY header: " + sent.error.message()};
   if (tls != nullptr) {
-    if (server_name.empty()) server_name = address.host;
-    if (const auto failed = co_await stream->handshake(*tls, false, server_name))
+    if (peer.host.empty()) peer.host = address.host;
+    if (const auto failed = co_await stream->handshake(*tls, false, peer.host, peer.certificate_name))
       co_return Failure{
           std::string(tls_prefix) + (stream->tls_error().empty() ? failed.message() : stream->tls_error()),
           stream->tls_cause()};
@@ -116,11 +116,10 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> connect_and_handshake(config::H
 
 }  // namespace
 
-asio::awaitable<Result<std::unique_ptr<Stream>>> connect(config::HostPort address, SSL_CTX* tls,
-                                                         std::string server_name, std::chrono::milliseconds timeout,
-                                                         std::string preface) {
+asio::awaitable<Result<std::unique_ptr<Stream>>> connect(config::HostPort address, SSL_CTX* tls, TlsPeer peer,
+                                                         std::chrono::milliseconds timeout, std::string preface) {
   asio::steady_timer timer(co_await asio::this_coro::executor, timeout);
-  auto first = co_await (connect_and_handshake(address, tls, server_name, preface) || timer.async_wait(no_throw));
+  auto first = co_await (connect_and_handshake(address, tls, peer, preface) || timer.async_wait(no_throw));
   if (first.index() == 0) co_return std::move(std::get<0>(first));
   co_return Failure{"no connection within " + std::to_string(timeout.count()) + " ms", FailureCause::silent};
 }

@@ -10,11 +10,15 @@
 
 namespace proxy {
 
+// Whom a TLS connection is meant to reach.
+struct TlsPeer {
+  std::string host = {};              // sent by SNI, on which gateways route; empty: the host that is connected to
+  std::string certificate_name = {};  // that its certificate must have; empty: the host
+};
+
 // Connects to `address` (a name is resolved, all its addresses are tried), and through TLS where a context is given,
-// within `timeout`. `server_name`: whom the certificate must name; empty: the host of `address`. `preface`: sent before
-// anything else.
-asio::awaitable<Result<std::unique_ptr<Stream>>> connect(config::HostPort address, SSL_CTX* tls,
-                                                         std::string server_name, std::chrono::milliseconds timeout,
-                                                         std::string preface = {});
+// within `timeout`. `preface`: sent before anything else.
+asio::awaitable<Result<std::unique_ptr<Stream>>> connect(config::HostPort address, SSL_CTX* tls, TlsPeer peer,
+                                                         std::chrono::milliseconds timeout, std::string preface = {});
 
 }  // namespace proxy

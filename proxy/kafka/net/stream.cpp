@@ -6,6 +6,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
 
+#include "config/network.hpp"
 #include "proxy/kafka/net/tls.hpp"
 
 namespace proxy {
@@ -49,6 +50,10 @@ tcp_info ask_kernel(const tcp::socket& socket) {
   return info;
 }
 
+void expect_certificate_for(SSL& ssl, const std::string& name) {
+  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(&ssl), name.c_str()) != 1) SSL_set1_host(&ssl, name.c_str());
+}
+
 }  // namespace
 
 Stream::Stream(tcp::socket socket) : socket_(std::move(socket)) {
@@ -66,7 +71,8 @@ Stream::Stream(tcp::socket socket) : socket_(std::move(socket)) {
   set(TCP_KEEPCNT, 4);
 }
 
-asio::awaitable<ErrorCode> Stream::handshake(SSL_CTX& context, bool is_server, std::string server_name) {
+asio::awaitable<ErrorCode> Stream::handshake(SSL_CTX& context, bool is_server, std::string host,
+                                             std::string certificate_name) {
   ssl_.reset(SSL_new(&context));
   wire_ = std::make_unique<TlsWire>(socket_.native_handle());
   auto* bio = wire_->make_bio();
@@ -80,14 +86,9 @@ asio::awaitable<ErrorCode> Stream::handshake(SSL_CTX& context, bool is_server, s
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    ErrorCode not_an_address;
-    asio::ip::make_address(server_name, not_an_address);
-    if (not_an_address) {
-      SSL_set_tlsext_host_name(ssl_.get(), server_name.c_str());
-      SSL_set1_host(ssl_.get(), server_name.c_str());
-    } else {
-      X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), server_name.c_str());
-    }
+    // SNI cannot hold an address (RFC 6066). No other name replaces it, because that could lead to another broker.
+    if (!config::parse_ip_address(host)) SSL_set_tlsext_host_name(ssl_.get(), host.c_str());
+    expect_certificate_for(*ssl_, certificate_name.empty() ? host : certificate_name);
   }
   for (;;) {
     ERR_clear_error();

@@ -42,9 +42,10 @@ class Stream {
 
   explicit Stream(tcp::socket socket);
 
-  // Afterwards all bytes travel encrypted. `server_name`: of the peer, whose certificate must be valid for it; empty on
-  // the accepting side. The context must outlive the stream.
-  asio::awaitable<ErrorCode> handshake(SSL_CTX& context, bool is_server, std::string server_name);
+  // Afterwards all bytes travel encrypted. The context must outlive the stream. The connecting side sends `host` by
+  // SNI, and the peer's certificate must have `certificate_name`, or else `host`. Both are empty on the accepting side.
+  asio::awaitable<ErrorCode> handshake(SSL_CTX& context, bool is_server, std::string host,
+                                       std::string certificate_name = {});
 
   // Of TLS at most `records_max` records: some peers fill them with a few bytes, and others have their turn, too.
   static constexpr int records_max = 64;

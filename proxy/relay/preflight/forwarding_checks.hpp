@@ -11,6 +11,10 @@ namespace proxy {
 Async<> check_forwarding(EventLoop& loop, const config::Config& config, ClusterMap::Nodes nodes,
                          preflight::ProxyReport& report);
 
+// Succeeds if a bootstrap server responds to a connection like those of this source, which must not have `identify`.
+Async<Result<>> probe_bootstrap_servers(EventLoop& loop, const config::Destination& destination,
+                                        const config::Source& source, std::chrono::milliseconds timeout);
+
 // Authenticates as each user of `identify`.
 Async<> check_logins(LoginTests& tests, const config::Config& config, const kafka::Metadata& metadata,
                      preflight::Report& report);
