@@ -356,6 +356,10 @@ class HealthWithClientCertificates(TlsCase):
         self.broker.nodes = {1001: self.broker.nodes[0]}
         self.assert_health(1, "must include node 1001")
 
+    def test_it_fails_if_another_cluster_responds(self):
+        self.start_guarded()
+        self.assert_health(1, "scripted", destination={"bootstrap_servers": [self.broker.address], "cluster_id": "hub"})
+
     def test_a_dead_cluster_of_a_switch_passes_only_if_the_proxy_says_that_it_serves_the_other(self):
         admin = {"listen": f"127.0.0.1:{ports.free_ports()}"}
         self.start_guarded()

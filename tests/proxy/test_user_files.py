@@ -48,7 +48,7 @@ class Findings(IdentifyCase):
         self.assertFalse(self.may_log_in(MARK, MARK))
         for path in ("/", "/metrics", "/api/v1/status"):
             with socket.create_connection(("127.0.0.1", self.admin)) as connection, connection.makefile() as response:
-                connection.sendall(f"GET {path} HTTP/1.1\r\nHost: proxy\r\nConnection: close\r\n\r\n".encode())
+                connection.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
                 self.assertIn("200", response.readline())
                 self.assertNotIn(MARK, response.read())
 
