@@ -112,7 +112,8 @@ def with_mounts(manifests):
     files = {"hub-tls/tls.crt": "hub.pem", "hub-tls/tls.key": "hub.key"}
     for mounted, name in files.items():
         path.write_text(re.sub(f"/etc/mirrorpid-secrets/{mounted}", authority / name, path.read_text()))
-    path.write_text(re.sub(r"/etc/mirrorpid-secrets/client-cas/\S+", lambda _: Authority() / "ca.pem", path.read_text()))
+    client_ca = r"/etc/mirrorpid-secrets/client-cas/\S+"
+    path.write_text(re.sub(client_ca, lambda _: Authority() / "ca.pem", path.read_text()))
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
         (folder / "billing.properties").write_text(
