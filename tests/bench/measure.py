@@ -28,22 +28,25 @@ CLOCK_TICKS = os.sysconf("SC_CLK_TCK")
 IDLE = 1000  # connections
 
 
-def records(size):
-    """A records field of about `size` bytes in one batch."""
-    return kafka_batch.build([(b"key", os.urandom(max(1, size - 80)))], producer_id=5, producer_epoch=0, base_sequence=0)
+def records(size, producer_id=5):
+    """A records field of about `size` bytes in one batch. By default it is a copied one."""
+    producer = {"producer_id": producer_id, "producer_epoch": 0, "base_sequence": 0} if producer_id >= 0 else {}
+    data = kafka_batch.build([(b"key", os.urandom(max(1, size - 80)))], **producer)
+    return data[:12] + bytes(4) + data[16:]  # the leader epoch 0, as librdkafka and sarama send it
 
 
-def produce(partitions, size, acks=0):
-    one = records(size)  # the checksum takes plain Python a while
+def produce(partitions, size, acks=0, producer_id=5):
+    one = records(size, producer_id)  # the checksum takes plain Python a while
     data = [{"index": index, "records": one} for index in range(partitions)]
     body = {"acks": acks, "topic_data": [{"name": "orders", "partition_data": data}]}
     return kafka_wire.request_frame("Produce", 9, 2 if acks else 1, body, "bench")  # the sink responds to the id 2
 
 
-def acknowledged(name, partitions, size):
+def acknowledged(name, partitions, size, in_flight=1, producer_id=5):
     data = [{"index": index} for index in range(partitions)]
     response = kafka_wire.response_frame("Produce", 9, 0, {"responses": [{"name": "orders", "partition_responses": data}]})
-    return Shape(f"Produce with responses, {name}", "ask", produce(partitions, size, acks=1), response)
+    request = produce(partitions, size, acks=1, producer_id=producer_id)
+    return Shape(f"Produce with responses, {name}, {in_flight} in flight", "ask", request, response, in_flight=in_flight)
 
 
 def fetched(partitions, size):
@@ -61,6 +64,7 @@ class Shape:
     connections: int = 4
     listener_tls: bool = False
     broker_tls: bool = False
+    in_flight: int = 1  # of each connection, with `ask`
 
 
 OPAQUE = kafka_wire.frame(b"\x00\x0c\x00\x00" + bytes(296))  # Heartbeat, which the proxy does not read
@@ -71,11 +75,15 @@ def shapes():
     return [
         Shape("Produce, 1 batch of 100 KB", "push", produce(1, 100_000)),
         Shape("Produce, 1 batch of 1 MB", "push", produce(1, 1_000_000)),
+        Shape("Produce, 10 batches of 100 KB", "push", produce(10, 100_000)),
         Shape("Produce, 1,000 batches of 1 KB", "push", produce(1000, 1000)),
         Shape("Produce, 10 batches of 100 B", "push", produce(10, 100) * 100),
         acknowledged("1 batch of 100 KB", 1, 100_000),
         acknowledged("1,000 batches of 1 KB", 1000, 1000),
         acknowledged("10 batches of 100 B", 10, 100),
+        acknowledged("1 batch of 100 KB", 1, 100_000, in_flight=5),
+        acknowledged("10 batches of 100 KB", 10, 100_000, in_flight=5),
+        acknowledged("1 batch of 1 KB", 1, 1000, in_flight=5),
         Shape("requests of 300 B, one at a time", "ask", OPAQUE, b"-"),
         Shape("Fetch, answers of 1 MB", "ask", fetch, fetched(1, 1_000_000)),
         Shape("Fetch, answers of 1,000 times 1 KB", "ask", fetch, fetched(1000, 1000)),
@@ -114,14 +122,12 @@ class Bench:
     def certificate(self):
         return self.authority / "server.pem", self.authority / "server.key"
 
-    def mirrorpid(self, sink, listener_tls=False, broker_tls=False, logins=None, batches=None):
+    def mirrorpid(self, sink, listener_tls=False, broker_tls=False, logins=None):
         files = dict(zip(("cert_file", "key_file"), self.certificate(), strict=True))
-        destination = {"bootstrap_servers": [f"127.0.0.1:{sink}"]}
+        destination = {"bootstrap_servers": [f"127.0.0.1:{sink}"], "cluster_id": "sink"}
         if broker_tls:
             destination["tls"] = {"ca_file": self.authority / "ca.pem"}
         listener = {"tls": files} if listener_tls else {}
-        if batches:
-            listener["batches"] = batches
         if logins:
             destination["logins"] = str(logins)
             listener |= {"identify": {"everyone": "app"}, "allow_clients": ["127.0.0.1"]}
@@ -160,7 +166,7 @@ class Bench:
 
     def traffic(self, shape, port, seconds, env=None):
         command = ["taskset", "-c", ENDS_CORE, TRAFFIC, shape.mode, port, self.file(shape.request), seconds]
-        words = [str(word) for word in [*command, shape.connections]]
+        words = [str(word) for word in [*command, shape.connections, shape.in_flight]]
         return subprocess.Popen(words, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
@@ -211,17 +217,6 @@ def compare(bench, shape, baseline, ours, rounds):
     spread = f"{min(speed):.2f} to {max(speed):.2f}"
     cells = [shape.name, middle(speed), spread, middle(cpu), middle(absolute), middle(same)]
     print(f"| {' | '.join(cells)} |", flush=True)
-
-
-def measure_rebuild(rounds, seconds):
-    """What `batches: rebuild` costs for batches that need nothing."""
-    print("\n| load | rebuild / keep | rounds | CPU a GB | GB/s | keep / keep |\n|---|---|---|---|---|---|")
-    for name, partitions in (("1 batch", 1), ("10 batches", 10)):
-        shape = Shape(f"Produce, {name} of 100 KB", "push", produce(partitions, 100_000))
-        with contextlib.ExitStack() as stack:
-            bench = Bench(stack, seconds)
-            sink = bench.sink(shape.answer)
-            compare(bench, shape, bench.mirrorpid(sink), bench.mirrorpid(sink, batches="rebuild"), rounds)
 
 
 def measure_waits(rounds, seconds):
@@ -284,7 +279,7 @@ def isolate(module="tests.bench.measure"):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="three short rounds: two minutes")
-    parser.add_argument("--only", default="", metavar="TEXT", help="rows with this text; or rebuild, waits or idle")
+    parser.add_argument("--only", default="", metavar="TEXT", help="rows with this text; or waits or idle")
     arguments = parser.parse_args()
     isolate()
     rounds, seconds = (3, 0.7) if arguments.quick else (9, 1)
@@ -294,8 +289,6 @@ def main():
     for shape in shapes():
         if arguments.only in shape.name:
             measure(shape, rounds, seconds)
-    if arguments.only in "rebuild":
-        measure_rebuild(rounds, seconds)
     if arguments.only in "waits":
         measure_waits(rounds, seconds)
     if arguments.only in "idle":

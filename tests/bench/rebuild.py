@@ -1,4 +1,4 @@
-"""Compares the CPU time of a listener with `batches: rebuild` to that of a merge of the same log.
+"""Compares the CPU time of a listener that rebuilds batches to that of a merge of the same log.
 
     python3 -m tests.bench.rebuild [--quick]
 
@@ -44,7 +44,7 @@ def send(address, topic, batches):
 
 def through_listener(source, destination, topic, into):
     batches = [batch.data for batch in read_batches(source, topic)[0]]
-    listener = Source("eu", source.cluster_id, extra={"batches": "rebuild"})
+    listener = Source("eu", source.cluster_id)
     with Mirrorpid([listener], destination.bootstrap, {"log": {"level": "warn"}}) as proxy:
         send(proxy.address("eu"), into, batches)
 

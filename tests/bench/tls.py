@@ -86,6 +86,8 @@ def main() -> None:
     fetch = measure.Shape("Fetch, responses of 1 MB", "ask", request, measure.fetched(1, 1_000_000))
     print("| load | figure | mirrorpid | nginx | ratio |\n|---|---|---|---|---|")
     _compare(measure.Shape("Produce, 1 batch of 100 KB", "push", measure.produce(1, 100_000)))
+    _compare(measure.Shape("Produce, 10 batches of 100 KB", "push", measure.produce(10, 100_000)))
+    _compare(measure.acknowledged("1 batch of 100 KB", 1, 100_000, in_flight=5))
     _compare(fetch)
     _compare_idle(fetch)
 

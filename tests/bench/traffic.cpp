@@ -4,7 +4,7 @@
 //   traffic sink PORT ANSWER [CERT KEY]   takes requests; answers Fetch with the frame in the file ANSWER, others
 //                                         briefly, and none where that file is empty
 //   traffic push PORT REQUEST SECONDS N   N connections write the frames of the file REQUEST, which ask for no answer
-//   traffic ask PORT REQUEST SECONDS N    ... one request, and read its answer, and so on
+//   traffic ask PORT REQUEST SECONDS N M  ... one request for each answer, with M in flight
 //   traffic hold PORT N [REQUEST]         N connections that say a first request and nothing more, until a line comes
 //
 // The last three connect through TLS where the variable TLS is set. `push` and `ask` print the bytes that went through,
@@ -218,7 +218,9 @@ std::unique_ptr<Connection> connect(asio::io_context& io, unsigned short port, S
   return std::make_unique<Connection>(std::move(socket), tls, false);
 }
 
-int load(bool asks, unsigned short port, const std::string& path, double seconds, int connections, SSL_CTX* tls) {
+// With no request `in_flight`, none is answered.
+int load(int in_flight, unsigned short port, const std::string& path, double seconds, int connections, SSL_CTX* tls) {
+  const bool asks = in_flight > 0;
   const auto request = read_file(path.c_str());
   const int file = open(path.c_str(), O_RDONLY);
   std::atomic<std::uint64_t> bytes = 0;
@@ -231,6 +233,7 @@ int load(bool asks, unsigned short port, const std::string& path, double seconds
       const auto to = connect(io, port, tls);
       std::array<char, 12> head;
       std::vector<char> buffer(256 << 10);
+      for (int ahead = 1; ahead < in_flight; ++ahead) to->write(request.data(), request.size());
       while (!is_over) {
         const auto sent_at = Clock::now();
         const bool is_sent = asks ? to->write(request.data(), request.size()) : to->write_file(file, request);
@@ -294,7 +297,7 @@ int run(const std::vector<std::string>& words) {
   if (what == "hold")
     return hold(port(1), std::stoi(words.at(2)), words.size() > 3 ? read_file(words[3].c_str()) : "", tls);
   if (what == "push" || what == "ask")
-    return load(what == "ask", port(1), words.at(2), std::stod(words.at(3)), std::stoi(words.at(4)), tls);
+    return load(what == "ask" ? std::stoi(words.at(5)) : 0, port(1), words.at(2), std::stod(words.at(3)), std::stoi(words.at(4)), tls);
   throw std::runtime_error("unknown: " + what);
 }
 

@@ -70,7 +70,7 @@ void add_traffic(std::vector<MetricFamily>& families, const std::deque<Totals>& 
       });
   add("mirrorpid_paused_seconds_total",
       "The time for which connections were paused. `waits_for` is a slow `client` or `broker`, outstanding `answers` "
-      "(`limits.in_flight_max`) or `memory`.",
+      "(`limits.in_flight_max`, or the order of copied batches) or `memory`.",
       MetricType::Counter, [](auto& metrics, const Totals& total) {
         for (std::size_t i = 0; i < pause_names.size(); ++i)
           metrics.push_back(

@@ -22,7 +22,7 @@ _ROUNDS = 7
 _PRODUCER_ID, _MARK = 5, 1 << 62
 
 
-def _shapes() -> list[measure.Shape]:
+def shapes() -> list[measure.Shape]:
     def batch(size: int) -> bytes:
         records = [(b"key", os.urandom(size - 80))]
         return kafka_batch.build(records, producer_id=_MARK | _PRODUCER_ID, producer_epoch=0, base_sequence=1000)
@@ -45,7 +45,7 @@ def _shapes() -> list[measure.Shape]:
     ]
 
 
-def _switch_once(stack: contextlib.ExitStack) -> SwitchCluster:
+def switch_once(stack: contextlib.ExitStack) -> SwitchCluster:
     a, b = start_pair(stack)
     a.create_topic("orders")
     source_topics.produce(a, "orders", [(b"", b"")], producer_id=_PRODUCER_ID, producer_epoch=0, base_sequence=0)
@@ -56,7 +56,7 @@ def _switch_once(stack: contextlib.ExitStack) -> SwitchCluster:
     return b
 
 
-def _start_instance(bench: measure.Bench, cluster: SwitchCluster, shape: measure.Shape) -> tuple[Process, int]:
+def start_instance(bench: measure.Bench, cluster: SwitchCluster, shape: measure.Shape) -> tuple[Process, int]:
     port = ports.free_ports()
     settings = {"destination": {"bootstrap_servers": [f"127.0.0.1:{port}"]}, "switch": {}, "limits": {"threads": 1}}
     proxy = Mirrorpid(
@@ -74,11 +74,11 @@ def _start_instance(bench: measure.Bench, cluster: SwitchCluster, shape: measure
 
 
 def compare(stack: contextlib.ExitStack) -> None:
-    cluster = _switch_once(stack)
-    for shape in _shapes():
+    cluster = switch_once(stack)
+    for shape in shapes():
         with contextlib.ExitStack() as processes:
             bench = measure.Bench(processes, 0.7)
-            relays = bench.mirrorpid(bench.sink(shape.answer)), _start_instance(bench, cluster, shape)
+            relays = bench.mirrorpid(bench.sink(shape.answer)), start_instance(bench, cluster, shape)
             rounds = [[bench.load(shape, relay).bytes_per_second for relay in relays] for _ in range(_ROUNDS)]
             if "connection closed" in relays[1][0].log():
                 raise RuntimeError(f"{shape.name}: not all went through\n{relays[1][0].log_tail()}")
