@@ -47,7 +47,7 @@ class Proxy(Mirrorpid):
 
     def __init__(self, source_list, cluster, state_topic, **state):
         settings = {"topic": state_topic, "partitions": STATE_PARTITIONS, "replication_factor": 3, **state}
-        super().__init__(source_list, cluster.bootstrap, extra={"state": settings})
+        super().__init__(source_list, cluster.bootstrap, extra={"state": settings}, cluster_id=cluster.cluster_id)
 
     def start_and_kill(self, seconds):
         """Starts it again and kills it so soon that it may not be ready."""

@@ -152,6 +152,8 @@ class ScriptedBroker:
         self.port = self._listener.getsockname()[1]
         self.nodes = {node_id: (host, self.port)}  # what the proxy learns; may be replaced at any time
         self.cluster_id = cluster_id
+        self.topics = []  # names that the proxy's own Metadata requests find
+        self.api_keys = API_KEYS  # what the proxy's own connections are offered
         self.refuses_proxy = False  # it closes the proxy's own new connections
         self.own_ports = set()  # from which the proxy's own connections have come
         self.looks = 0  # answers to the proxy's own Metadata requests
@@ -241,7 +243,7 @@ class ScriptedBroker:
             # librdkafka writes the empty list of topics in the form of older versions, and three bytes remain.
             request = kafka_wire.parse_request(peer.frame()[4:], may_have_rest=True)
             if request.api == "ApiVersions":
-                peer.answer(request, {"api_keys": API_KEYS})
+                peer.answer(request, {"api_keys": self.api_keys})
             elif request.api == "Metadata":
                 peer.answer(request, self._metadata())
                 self.looks += 1
@@ -250,7 +252,9 @@ class ScriptedBroker:
 
     def _metadata(self):
         brokers = [{"node_id": node, "host": host, "port": port} for node, (host, port) in self.nodes.items()]
-        return {"brokers": brokers, "cluster_id": self.cluster_id, "controller_id": self.node_id, "topics": []}
+        replicas = {"leader_id": self.node_id, "replica_nodes": [self.node_id], "isr_nodes": [self.node_id]}
+        topics = [{"name": name, "partitions": [replicas]} for name in self.topics]
+        return {"brokers": brokers, "cluster_id": self.cluster_id, "controller_id": self.node_id, "topics": topics}
 
 
 class SessionCase(unittest.TestCase):
@@ -346,6 +350,7 @@ def proxy_for(*brokers, extra=None, limits=None, sources=None, log=None, wrapper
     }
     proxy = _Proxy(sources, [broker.address for broker in brokers], extra, wrapper=wrapper)
     proxy.brokers = [broker for broker in brokers if isinstance(broker, ScriptedBroker)]
+    proxy.cluster_id = getattr(brokers[0], "cluster_id", None)
     return proxy
 
 

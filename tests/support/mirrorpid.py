@@ -20,6 +20,7 @@ from tests.support.process import Process, temporary_directory, wait_until
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 _START_ATTEMPTS = 5
+_LINE_TO_ADD = re.compile(r"add this line to `destination`: cluster_id: '?([\w-]+)")
 _SANITIZER_REPORT = re.compile(r"ERROR: \w*Sanitizer|WARNING: ThreadSanitizer|runtime error:")
 
 
@@ -90,9 +91,11 @@ class NamedSource(Source):
 
 
 class Mirrorpid:
-    def __init__(self, sources, bootstrap, extra=None, args=(), env=None, wrapper=()):
+    def __init__(self, sources, bootstrap, extra=None, args=(), env=None, wrapper=(), cluster_id=None):
         """`extra` holds more top-level keys of the configuration, or other values for those that are written here.
-        `wrapper`: a command that runs the program, whose words come behind it."""
+        `wrapper`: a command that runs the program, whose words come behind it. `cluster_id` is the destination's. If a
+        start needs it, start() takes it from the program's error, as an operator would, but launch() does not."""
+        self.cluster_id = cluster_id
         self.sources = {source.name: source for source in sources}
         self.bootstrap = bootstrap
         self.extra = extra or {}
@@ -129,7 +132,7 @@ class Mirrorpid:
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def config(self):
-        return {
+        config = {
             "version": 1,
             "destination": {"bootstrap_servers": list(self.bootstrap)},
             "state": "off",
@@ -137,6 +140,9 @@ class Mirrorpid:
             "log": {"level": "debug", "format": "text"},
             **self.extra,
         }
+        if self.cluster_id:
+            config["destination"] = {"cluster_id": self.cluster_id} | config["destination"]
+        return config
 
     def replace_config(self, text=None):
         """Puts a new file in place of the old one at once, as Kubernetes does; by default what config() says now."""
@@ -149,7 +155,12 @@ class Mirrorpid:
         has_ports = all(source.listen_port for source in self.sources.values())
         for _ in range(1 if has_ports else _START_ATTEMPTS):
             self.launch(fresh_ports=not has_ports)
-            if self.wait_started():
+            self._wait_for_listeners()
+            if not self.cluster_id and (line := _LINE_TO_ADD.search(self.process.log())):
+                self.cluster_id = line[1]
+                self.launch()
+                self._wait_for_listeners()
+            if self._has_started():
                 return
         raise RuntimeError(f"mirrorpid did not start: exit code {self.process.exit_code}\n{self.process.log_tail()}")
 
@@ -171,12 +182,18 @@ class Mirrorpid:
 
     def wait_started(self):
         """False when somebody took one of its ports."""
-        wait_until(lambda: self.process.exit_code is not None or self._accepts(), 120, "mirrorpid to listen")
+        self._wait_for_listeners()
+        return self._has_started()
+
+    def _has_started(self):
         if self.process.exit_code is None:
             return True
         if "in use" in self.process.log():
             return False
         raise RuntimeError(f"mirrorpid ended at once: exit code {self.process.exit_code}\n{self.process.log_tail()}")
+
+    def _wait_for_listeners(self):
+        wait_until(lambda: self.process.exit_code is not None or self._accepts(), 120, "mirrorpid to listen")
 
     def _accepts(self):
         for port in {source.listen_port for source in self.sources.values()}:
