@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(mirrorpid VERSION 0.10.0 LANGUAGES CXX)
+project(mirrorpid VERSION 0.11.0 LANGUAGES CXX)
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)

@@ -30,7 +30,8 @@ V0_6 = Release("152a72f8e22704dc953fb9b534a3bda07fe82597", "MIRRORPID_RELEASED_0
 V0_7 = Release("d9f03efe1a48893a714103d50f27c3de0847bcb8", "MIRRORPID_RELEASED_0_7")
 V0_8 = Release("ccf4a0fb2a88a35ba3e2b6ae80e07b6109ee1968", "MIRRORPID_RELEASED_0_8")
 V0_9 = Release("355acb8b51f745d077a79a775232479578b857e4", "MIRRORPID_RELEASED_0_9")
-RELEASES = (V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9)
+V0_10 = Release("c0fc880ff0d2035fc09a65fb9a32644380b5f1fb", "MIRRORPID_RELEASED_0_10")
+RELEASES = (V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10)
 
 _BUILD_OPTIONS = (
     # The tests need a release's behaviour and not its speed, so they take the quickest build: clang, unoptimised.

@@ -1,6 +1,6 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what the releases from a1aca34 (0.0) to 355acb8 (0.9) accept and print. The program
+The files in released/ hold what the releases from a1aca34 (0.0) to c0fc880 (0.10) accept and print. The program
 may offer more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is
 checked by tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial`
 within the runs of their own tests there. released_formats_test.cpp has stored records.
@@ -15,7 +15,16 @@ import subprocess
 import unittest
 
 from tests.proxy.identify_case import IdentifyCase, plain_login, put
-from tests.proxy.peers import CLUSTER_ID, TIMEOUT, Client, ScriptedBroker, SessionCase, produce, proxy_for
+from tests.proxy.peers import (
+    CLUSTER_ID,
+    OTHER_CLUSTER_ID,
+    TIMEOUT,
+    Client,
+    ScriptedBroker,
+    SessionCase,
+    produce,
+    proxy_for,
+)
 from tests.scripts.test_findings import documented_codes
 from tests.support import kafka_batch, ports, state_records
 from tests.support.authority import Authority
@@ -265,6 +274,15 @@ class Commands(ReleasedCase):
         result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
         self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
+    def test_the_flags_of_c0fc880_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        direct = f"--from {source} --to {destination} --source-config absent orders"
+        commands = [f"{command} --linger 50ms" for command in ("merge", "status --merged", "verify --merged")]
+        for command in (*commands, "merge --linger 0", "merge --dry-run", "merge --dry-run --trial"):
+            with self.subTest(command=command):
+                result = self.run_program(*f"{command} {direct}".split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
     def test_explain_lists_every_code_and_takes_one_with_or_without_brackets(self):
         self.assertEqual([], missing("finding codes", set(re.findall(r"\w+", self.run_program("explain").stdout))))
         for code in ("deselected", "[deselected]"):
@@ -426,6 +444,9 @@ class Configuration(ReleasedCase):
     def test_every_key_of_355acb8_is_accepted(self):
         self.check((RELEASED / "355acb8.yaml").read_text())
 
+    def test_every_key_of_c0fc880_is_accepted(self):
+        self.check((RELEASED / "c0fc880.yaml").read_text())
+
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
         self.assertIn("lend_certificate: true", self.check(text, exit_code=2).stderr)
@@ -455,6 +476,7 @@ class AdminEndpoint(ReleasedCase):
             "state": state,
             "mirrors": [{"name": "m", "source": {"bootstrap_servers": [source]}, "topics": ["orders"]}],
         })
+        proxy.cluster_id = OTHER_CLUSTER_ID
         self.addCleanup(proxy.close)
         proxy.launch(fresh_ports=True)
         wait_until(lambda: status_key in request(port, "/api/v1/status")[1], 60, status_key)
