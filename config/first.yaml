@@ -7,6 +7,7 @@ version: 1
 # The cluster that is written to.
 destination:
   bootstrap_servers: [kafka-1.dest.example:9092, kafka-2.dest.example:9092]
+  cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # what kafka-cluster.sh cluster-id prints for this cluster
 
 # A cluster that mirrorpid itself copies from.
 merges:

@@ -44,9 +44,10 @@ def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
     say("\n== 1. A transactional application counts, through a proxy that also mirrors A to B")
     a.create_topic(TOPIC)
     settings = {"state": "off", "switch": {"peer": {"bootstrap_servers": b.bootstrap}}}
+    sources = [mirrorpid.Source("apps", a.cluster_id)]
     say("$ mirrorpid serve --config mirrorpid.yaml &")
     with (
-        mirrorpid.Mirrorpid([mirrorpid.Source("apps", a.cluster_id)], a.bootstrap, extra=settings) as proxy,
+        mirrorpid.Mirrorpid(sources, a.bootstrap, extra=settings, cluster_id=a.cluster_id) as proxy,
         counting(a.version, "{}:{}".format(*proxy.address("apps"))),
     ):
         await_more(a, "A")

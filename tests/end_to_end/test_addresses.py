@@ -4,7 +4,7 @@ import subprocess
 import types
 import unittest
 
-from tests.end_to_end import admin, copying, kafka, source_topics
+from tests.end_to_end import admin, copying, kafka, reserving_kafka, source_topics
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.versions import long_only
@@ -58,6 +58,7 @@ class FirstStart(Case):
         before = topics(source), topics(hub)
         proxy = Service(reachable, [], f"{topic}-state", [Source("eu", source.cluster_id)])
         del proxy.extra["merges"]
+        proxy.cluster_id = hub.cluster_id
         proxy.launch(fresh_ports=True)
         self.addCleanup(proxy.close)
         merge = copying.run("merge", source, reachable, "--instance-group", f"{topic}-merge", topic)
@@ -78,6 +79,7 @@ class FirstStart(Case):
         address = self.redirect(hub, ("127.0.0.1", ports.free_ports()))
         merge = entry("eu", source, self.topic("late", source, hub))
         service = Service(hub.relayed, [merge], "late-state", [Source("eu", source.cluster_id, first_node_id=100)])
+        service.cluster_id = hub.cluster_id
         service.launch(fresh_ports=True)
         self.addCleanup(service.close)
         peers.wait_for_log(service, "not available yet", "topic=late-state")
@@ -86,6 +88,22 @@ class FirstStart(Case):
         self.assertFalse(service.status()["ready"])
         health = [mirrorpid.program(), "health", "--config", service.directory / "mirrorpid.yaml"]
         self.assertEqual(1, subprocess.run(health, capture_output=True, timeout=TIMEOUT, check=False).returncode)
+
+    @long_only
+    def test_a_topic_that_kafka_keeps_under_the_state_topics_name_does_not_count_as_one(self):
+        cluster = kafka.Cluster(reserving_kafka.VERSION)
+        self.enterContext(cluster).create_topic("__mirror_state")
+        reserving_kafka.restart(cluster, reserves=True)
+        proxy = mirrorpid.Mirrorpid([Source("eu", source.cluster_id)], cluster.bootstrap, {"state": {"partitions": 1}})
+        self.addCleanup(proxy.close)
+        proxy.launch(fresh_ports=True)
+        self.assertIn(cluster.cluster_id, proxy.wait_for_end(TIMEOUT, exit_code=1))
+        proxy.cluster_id = cluster.cluster_id
+        proxy.start()
+        proxy.stop()
+        proxy.cluster_id = None
+        proxy.launch()
+        peers.wait_for_log(proxy, " serving ")
 
     def test_a_source_without_a_coordinator_is_named_with_its_setting(self):
         message = "needs as many brokers as offsets.topic.replication.factor=3"
@@ -157,11 +175,27 @@ class WhileRunning(Case):
         self.assertEqual(before, topics(stranger))
         self.assertEqual([0, 0, 0], [stranger.end_offset(name, 0) for name in (*names, "hub-state")])
 
+    def test_a_restart_without_cluster_id_goes_on_only_where_its_state_topic_is(self):
+        proxy = Service(hub.relayed, [], "unnamed-state", [Source("us", kafka.random_cluster_id())])
+        del proxy.extra["merges"]
+        self.enterContext(proxy).stop()
+        proxy.cluster_id, before = None, topics(stranger)
+        address = self.redirect(hub, stranger.address())
+        proxy.launch()
+        self.assertIn(stranger.cluster_id, proxy.wait_for_end(TIMEOUT, exit_code=1))
+        self.assertIn("[cluster_id_missing]", proxy.check().stderr)
+        self.assertEqual(before, topics(stranger))
+
+        hub.relays[1].target = address
+        self.assertEqual(0, proxy.check().returncode)
+        proxy.launch()
+        peers.wait_for_log(proxy, " serving ")
+
     def test_a_restart_with_cluster_id_does_not_adopt_the_cluster_at_the_hubs_address(self):
         service, names = self.start("restart")
         before = topics(stranger)
         service.stop()
-        service.extra["destination"] = {"bootstrap_servers": hub.relayed.bootstrap, "cluster_id": hub.cluster_id}
+        service.cluster_id = hub.cluster_id
         address = self.redirect(hub, stranger.address())
         service.launch()
         peers.wait_for_log(service, conflict(stranger, hub), "which `cluster_id` names")

@@ -5,6 +5,7 @@ secrets:
 config:
   destination:
     bootstrap_servers: ["kafka-a.example:9092"]
+    cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # what `mirrorpid check --connect` prints for the destination
     logins: /etc/mirrorpid-secrets/logins-a
   state: off
   switch:

@@ -1,6 +1,7 @@
 config:
   destination:
     bootstrap_servers: ["kafka-a.example:9092"]
+    cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # what `mirrorpid check --connect` prints for the destination
   state: off
   switch:
     peer: {bootstrap_servers: ["kafka-b.example:9092"]}

@@ -20,7 +20,9 @@
 #include "proxy/kafka/clusters/wire/transport.hpp"
 #include "proxy/relay/logins/login_tests.hpp"
 #include "proxy/relay/logins/user_reader.hpp"
+#include "proxy/relay/preflight/first_start.hpp"
 #include "proxy/relay/preflight/forwarding_checks.hpp"
+#include "proxy/relay/preflight/salt_checks.hpp"
 #include "proxy/relay/server/server.hpp"
 
 namespace proxy {
@@ -215,6 +217,18 @@ void identify_destinations(const config::Config& config, Format format, Connecte
   }
 }
 
+preflight::Report connect_listeners(const config::Config& config) {
+  preflight::Report report;
+  try {
+    EventLoop loop;
+    if (auto obstacle = loop.run(preflight::check_first_start(loop, config))) report.findings.add(std::move(*obstacle));
+  } catch (const kafka::Error& error) {
+    report.findings.add(preflight::undecided_start(error.what()));
+  }
+  preflight::check_salts(config, report);
+  return report;
+}
+
 Connected connect_all(const config::Config& config, CheckDepth depth, Format format) {
   Connected connected;
   identify_destinations(config, format, connected);
@@ -224,6 +238,7 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   const auto maps_ids = [](const config::Merge& merge) { return !merge.listener; };
   if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids))
     connected.add(connect_proxy(config, connected.nodes));
+  if (connected.exit_code != exit_failed) connected.add(connect_listeners(config));
   for (const auto& mirror : config.mirrors)
     connected.add_copy(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
   connect_merges(config, connected);
@@ -240,6 +255,15 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
     connected.add(report, "switch.peer: ");
   }
   if (config.switching) connect_switch(config, connected);
+  return connected;
+}
+
+// What the file alone tells of the results of --connect.
+Connected foresee(const config::Config& config) {
+  preflight::Report report;
+  if (auto finding = preflight::foresee_first_start(config)) report.findings.add(std::move(*finding));
+  Connected connected;
+  connected.add(report);
   return connected;
 }
 
@@ -281,7 +305,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
   for (const auto& warning : users->findings.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   const auto logins = list_logins(*users, format);
   if (!users->findings.problems.empty()) return exit_usage;
-  const auto connected = connect ? connect_all(*config, depth, format) : Connected();
+  const auto connected = connect ? connect_all(*config, depth, format) : foresee(*config);
   const auto& nodes = connected.nodes;
   json::array sources;
   json::array findings;

@@ -3,25 +3,39 @@
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/first_contact.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
+#include "proxy/relay/preflight/first_start.hpp"
 #include "proxy/relay/preflight/forwarding_checks.hpp"
-#include "proxy/state/topic/settings.hpp"
 
 namespace proxy {
 namespace {
 
 using namespace std::chrono_literals;
 
-class ProxyStartCheck {
+// Runs a start's checks on a loop of their own, and lets them wait for the destination until the start is cancelled.
+class StartWait {
  public:
-  explicit ProxyStartCheck(const config::Config& config)
-      : config_(config), destination_(loop_, config.destination, "destination") {}
+  // Checks that are `brief` are not cancelled unless they pause.
+  enum class Length { brief, unlimited };
+  StartWait(const config::Config& config, const std::function<bool()>& is_cancelled, Length length)
+      : config_(config), is_cancelled_(is_cancelled), length_(length) {}
 
-  Result<> run(const std::function<bool()>& is_cancelled) { return loop_.run(unless(is_cancelled, check())); }
+  EventLoop& loop() { return loop_; }
+  Result<> run(Async<Result<>> task) { return loop_.run(unless_cancelled(std::move(task))); }
+
+  // Between two attempts. A new reason is logged.
+  Async<> pause(std::string reason) {
+    length_ = Length::unlimited;
+    if (std::exchange(reason_, reason) != reason)
+      log::warn(config_.state ? "the state topic is not available yet, and no producer ID is mapped until it is"
+                              : "waiting for the destination",
+                {{"topic", config_.state ? config_.state->topic : ""}, {"reason", reason_}});
+    co_await loop_.sleep(500ms);
+  }
 
  private:
-  Async<Result<>> unless(const std::function<bool()>& is_cancelled, Async<Result<>> task) {
+  Async<Result<>> unless_cancelled(Async<Result<>> task) {
     while (!task.is_done()) {
-      if ((config_.state || !reason_.empty()) && is_cancelled())
+      if (length_ == Length::unlimited && is_cancelled_())
         co_return failure("{}: {}",
                           config_.state ? "the state topic was not loaded by then" : "the destination cannot be used",
                           reason_.empty() ? "do the brokers of `destination.bootstrap_servers` answer?" : reason_);
@@ -30,6 +44,38 @@ class ProxyStartCheck {
     co_return task.result();
   }
 
+  const config::Config& config_;
+  const std::function<bool()>& is_cancelled_;
+  Length length_;
+  EventLoop loop_;
+  std::string reason_;  // for which it waits
+};
+
+// No error skips this check, because the listeners would then serve whichever cluster responds later.
+Async<Result<>> require_cluster_id(StartWait& wait, const config::Config& config) {
+  for (;;) {
+    std::string reason;
+    try {
+      const auto obstacle = co_await preflight::check_first_start(wait.loop(), config);
+      if (!obstacle) co_return Result<>();
+      co_return Failure{obstacle->text()};
+    } catch (const kafka::Error& error) {
+      reason = preflight::undecided_start(error.what()).text();
+    }
+    co_await wait.pause(reason);
+  }
+}
+
+class ProxyStartCheck {
+ public:
+  ProxyStartCheck(const config::Config& config, const std::function<bool()>& is_cancelled)
+      : config_(config),
+        wait_(config, is_cancelled, config.state ? StartWait::Length::unlimited : StartWait::Length::brief),
+        destination_(loop_, config.destination, "destination") {}
+
+  Result<> run() { return wait_.run(check()); }
+
+ private:
   Async<Result<>> check() {
     const auto reached = co_await await_destination();
     if (!reached) co_return reached;
@@ -57,18 +103,16 @@ class ProxyStartCheck {
 
   Async<Result<>> await_destination() {
     for (;;) {
+      std::string reason;
       try {
         co_return co_await reach_destination();
       } catch (const kafka::Error& error) {
         const bool is_awaited = (error.code() == kafka::Code::no_response && config_.state) ||
                                 (error.code() == kafka::Code::wrong_cluster && !config_.switching);
         if (!is_awaited || error.cause() == FailureCause::tls) throw;
-        if (std::exchange(reason_, error.what()) != error.what())
-          log::warn(config_.state ? "the state topic is not available yet, and no producer ID is mapped until it is"
-                                  : "waiting for the destination",
-                    {{"topic", config_.state ? config_.state->topic : ""}, {"reason", reason_}});
+        reason = error.what();
       }
-      co_await loop_.sleep(500ms);
+      co_await wait_.pause(reason);
     }
   }
 
@@ -80,18 +124,13 @@ class ProxyStartCheck {
 
   // Otherwise every start counts as the first, so it must stay quick.
   bool leaves_a_topic() const { return config_.state || config_.switching; }
-  bool has_served() const {
-    const auto& topics = destination_.metadata().topics;
-    if (!config_.state) return config_.switching && topics.contains(kafka::switch_journal_name);
-    const auto& name = config_.state->topic;
-    return topics.contains(name) || (name == state_topic::usual_name && topics.contains(state_topic::fallback_name));
-  }
+  bool has_served() const { return preflight::lists_own_topic(config_, destination_.metadata()); }
 
   const config::Config& config_;
-  EventLoop loop_;
+  StartWait wait_;
+  EventLoop& loop_ = wait_.loop();
   kafka::WireClient destination_;
   LoginTests login_tests_{loop_};
-  std::string reason_;  // for which it waits
 };
 
 }  // namespace
@@ -108,8 +147,10 @@ Result<> check_new_servers(const config::Config& running, const config::Cluster&
 
 Result<> check_proxy_start(const config::Config& config, const std::function<bool()>& is_cancelled) {
   if (config.sources.empty()) return {};
+  StartWait wait(config, is_cancelled, StartWait::Length::unlimited);
+  if (auto identified = wait.run(require_cluster_id(wait, config)); !identified) return identified;
   try {
-    return ProxyStartCheck(config).run(is_cancelled);
+    return ProxyStartCheck(config, is_cancelled).run();
   } catch (const kafka::Error& error) {
     // The proxy connects through librdkafka, which supports more settings and brokers, and reports a refused login or
     // handshake.

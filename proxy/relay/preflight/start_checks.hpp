@@ -8,7 +8,8 @@
 namespace proxy {
 
 // Checks the destination for the listeners, unless its state topic or journal shows that they have served before. With
-// a state topic to create, it waits for a destination that is down, and fails if no broker can be used.
+// a state topic to create, it waits for a destination that is down, and fails if no broker can be used. A first
+// start also fails without `destination.cluster_id`.
 Result<> check_proxy_start(const config::Config& config, const std::function<bool()>& is_cancelled);
 
 // For a reload: fails if bootstrap servers that `running` does not have contradict the cluster's `cluster_id`.

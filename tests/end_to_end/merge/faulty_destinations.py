@@ -122,6 +122,19 @@ class LacksTopicIds(ApacheKafka):
         return change
 
 
+class EmptyTopicIds(ApacheKafka):
+    """As Kafka with an inter.broker.protocol.version before 2.8."""
+
+    filtered_apis = (_METADATA,)
+
+    def filter(self, request):
+        def change(body):
+            for topic in body["topics"]:
+                topic["topic_id"] = bytes(16)
+
+        return change
+
+
 class KeepsTopics(ApacheKafka):
     """It refuses to delete the topics that were created through it."""
 

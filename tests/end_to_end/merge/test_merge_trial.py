@@ -11,6 +11,7 @@ from tests.end_to_end.merge import faulty_destinations as faulty
 from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.secured import CREATE, DELETE, DESCRIBE_CONFIGS, READ, WRITE
 from tests.end_to_end.versions import long_only
+from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid
 from tests.support.authority import Authority
 from tests.support.process import temporary_directory, wait_until
@@ -92,7 +93,8 @@ class FilteredCase(unittest.TestCase):
 
     def check(self, platform, depth, **keys):
         _filtered.platform = platform
-        return _check(depth, {"bootstrap_servers": _filtered.relayed.bootstrap}, **keys)
+        destination = {"bootstrap_servers": _filtered.relayed.bootstrap, "cluster_id": _filtered.cluster_id}
+        return _check(depth, destination, **keys)
 
     def trial(self, platform, **keys):
         exit_code, result = self.check(platform, "--trial", **(keys or self.both))
@@ -222,6 +224,12 @@ class DryRun(FilteredCase):
         self.assertIn("orders: would be merged into all", output)
         wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
 
+    def test_it_keeps_its_json(self):
+        clusters = "--from", _secured.bootstrap[0], "--to", _filtered.bootstrap[0]
+        done = _run("merge", *clusters, "orders", "--dry-run", "--trial", "--format", "json")
+        assert_keeps(self, "merge --dry-run --trial", json.loads(done.stdout))
+        wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
+
     def test_it_fails_for_a_pattern_without_a_match_and_for_a_refused_state_topic(self):
         exit_code, output = self.dry_run("ordres")
         self.assertEqual((exit_code, "error: [unmatched]" in output), (1, True), output)
@@ -236,7 +244,8 @@ class DryRun(FilteredCase):
 
 class RefusedSettings(FilteredCase):
     def proxy(self):
-        return mirrorpid.Mirrorpid([_listener()], _filtered.relayed.bootstrap, {"state": {"partitions": 2}})
+        state = {"state": {"partitions": 2}}
+        return mirrorpid.Mirrorpid([_listener()], _filtered.relayed.bootstrap, state, cluster_id=_filtered.cluster_id)
 
     def test_a_merge_creates_its_topics_without_the_settings_that_they_can_do_without(self):
         self.assertEqual(self.check(imitations.MskServerless(), "--connect", **self.both)[0], 0)
@@ -278,6 +287,47 @@ class RefusedSettings(FilteredCase):
             wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
 
 
+class WithoutTopicIds(FilteredCase):
+    def listeners(self, **regions):
+        sources = [mirrorpid.Source(name, f"id-of-{name}", extra={"region": one}) for name, one in regions.items()]
+        for source in sources:
+            source.choose_ports()
+        return sources
+
+    def problems(self, platform, **regions):
+        sources = [source.config() for source in self.listeners(**regions)]
+        exit_code, result = self.check(platform, "--connect", sources=sources)
+        self.assertEqual(exit_code, 3 if result["problems"] else 0, result)
+        return [(one["code"], one["message"].split()[1], one["remedy"]) for one in result["problems"]]
+
+    def test_check_fails_for_a_listener_that_shares_its_region_in_the_file_or_the_state_topic(self):
+        older, advice = faulty.LacksTopicIds(), "Give the source another `region`"
+        self.assertEqual(self.problems(older, eu=7, us=7), [("no_topic_ids", "us", advice)])
+        self.assertEqual(self.problems(older, eu=7, us=8), [])
+        self.assertEqual(self.problems(imitations.ApacheKafka(), eu=7, us=7), [])
+
+        with mirrorpid.Mirrorpid(self.listeners(eu=7, us=7), _filtered.bootstrap, {"state": {"partitions": 2}}):
+            pass
+        self.assertEqual(self.problems(older, asia=7, eu=7), [("no_topic_ids", "asia", advice)])
+        self.assertEqual(self.problems(faulty.EmptyTopicIds(), asia=7), [("no_topic_ids", "asia", advice)])
+        ((_, name, remedy),) = self.problems(older, us=7, eu=7)
+        self.assertEqual((name, "another `cluster_id`" in remedy), ("us", True))
+
+    @long_only
+    def test_a_merge_takes_salts_without_them(self):
+        merges = [self.merge | {"name": name, "source_id": name, "region": 7} for name in ("eu", "us")]
+        for merge in merges:
+            merge |= {"batches": "keep", "into": f"{merge['name']}.orders", "group": f"no-ids-{merge['name']}"}
+        exit_code, result = self.check(faulty.LacksTopicIds(), "--connect", merges=merges)
+        self.assertEqual(exit_code, 0, result)
+        with mirrorpid.Mirrorpid([], _filtered.relayed.bootstrap, {"state": {"partitions": 2}, "merges": merges}):
+            ids = set()
+            for topic in ("eu.orders", "us.orders"):
+                wait_until(lambda t=topic: t in _topics(_filtered) and _filtered.end_offset(t, 0), _TIMEOUT, topic)
+                ids |= {batch.producer_id for batch in _filtered.raw_batches(topic, 0)}
+        self.assertEqual(len(ids), 2)
+
+
 class Replicas(unittest.TestCase):
     @long_only
     def test_a_default_of_one_replica_below_the_minimum_in_sync(self):
@@ -298,6 +348,7 @@ class Permissions(unittest.TestCase):
         client = {key: str(value) for key, value in secured.librdkafka_properties("login", _authority).items()}
         del client["ssl.ca.location"]
         destination = {"bootstrap_servers": hub.login_bootstrap("login"), "client": client}
+        destination["cluster_id"] = hub.cluster_id
         merge = {"name": "us", "source": {"bootstrap_servers": _filtered.bootstrap}, "topics": ["payments"]}
         before = _topics(hub)
 
