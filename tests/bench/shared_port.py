@@ -40,6 +40,7 @@ class _Hub:
         self._names = [source.server_name(0) for source in sources]
         extra = {"log": {"level": "info"}}
         self.proxy = Mirrorpid(sources, [broker.address], extra, wrapper=("taskset", "-c", measure.RELAY_CORE))
+        self.proxy.cluster_id = broker.cluster_id
         stack.callback(self.proxy.close)
         began = time.monotonic()
         self.proxy.launch()

@@ -172,7 +172,9 @@ std::size_t read_frame(Connection& from, std::array<char, 12>& head, std::vector
 // A listener with `identify` begins with ApiVersions 0 and Metadata 4 of its own. The first response offers only those.
 bool answer_login(Connection& proxy, std::array<char, 12>& head, std::vector<char>& buffer) {
   std::string versions("\0\0\0\x10....\0\0\0\0\0\x01\0\x03\0\x04\0\x04", 20), metadata(26, '\0');
-  metadata[3] = 22;
+  metadata.insert(18, "sink");  // the cluster ID, behind its length
+  metadata[17] = 4;
+  metadata[3] = 26;
   std::memcpy(&versions[4], &head[8], 4);
   if (!proxy.write(versions.data(), versions.size()) || read_frame(proxy, head, buffer) == 0) return false;
   std::memcpy(&metadata[4], &head[8], 4);

@@ -112,6 +112,7 @@ class Guide(unittest.TestCase):
         replacements = {
             "kafka-$cluster:9093": "${plaintext[$cluster]}",
             "kafka-b:9093 --command-config": "${plaintext[b]} --command-config",
+            "4L6g3nShT-eMCtK--X86sw": self.a.cluster_id,
             "kafka-a:9092": self.a.bootstrap[0],
             "kafka-b:9093": self.address(self.b),
             "0.0.0.0:19092": self.proxy,

@@ -21,6 +21,8 @@ class LoginBroker:
     a request comes before the login or after the session has expired. Without `passwords`, the principal is the common
     name of the client's certificate."""
 
+    cluster_id = None  # it depends on who asks
+
     def __init__(self, passwords, tls=None):
         self.passwords = passwords
         self.lifetime_ms = 0

@@ -31,6 +31,7 @@ from tests.support.process import wait_until
 TIMEOUT = 30  # seconds; nothing that goes right takes long, and machines that build beside are slow
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 OTHER_CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
+SCRIPTED_ID = "scripted"  # of the destination
 
 _WATCHER = b"\x00\x09mirrorpid"  # the client id of the proxy's own connections, behind the twelve bytes of a head
 _VERSIONS = {"Produce": (0, 13), "Fetch": (4, 18), "ListOffsets": (1, 11), "Metadata": (0, 13), "ApiVersions": (0, 4)}
@@ -144,7 +145,7 @@ class Upstream(Peer):
 
 
 class ScriptedBroker:
-    def __init__(self, node_id=0, host="127.0.0.1", tls=None, port=0, cluster_id="scripted"):
+    def __init__(self, node_id=0, host="127.0.0.1", tls=None, port=0, cluster_id=SCRIPTED_ID):
         self.node_id = node_id
         self.host = host
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
@@ -350,7 +351,7 @@ def proxy_for(*brokers, extra=None, limits=None, sources=None, log=None, wrapper
     }
     proxy = _Proxy(sources, [broker.address for broker in brokers], extra, wrapper=wrapper)
     proxy.brokers = [broker for broker in brokers if isinstance(broker, ScriptedBroker)]
-    proxy.cluster_id = getattr(brokers[0], "cluster_id", None)
+    proxy.cluster_id = getattr(brokers[0], "cluster_id", SCRIPTED_ID) if brokers else SCRIPTED_ID
     return proxy
 
 

@@ -247,7 +247,7 @@ class TlsPreflight(CommandCase):
     def check(self, source=(), **destination):
         nodes = {"advertise": "localhost", "first_port": 21001, "count": 2}
         sources = [dict(source, name="eu", cluster_id=CLUSTER_ID, listen="127.0.0.1:21000", nodes=nodes)]
-        destination.setdefault("bootstrap_servers", [self.broker.address])
+        destination = {"bootstrap_servers": [self.broker.address], "cluster_id": self.broker.cluster_id} | destination
         path = self.write(json.dumps({"version": 1, "state": "off", "destination": destination, "sources": sources}))
         return run("check", "--connect", "--config", path)
 

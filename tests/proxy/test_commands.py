@@ -41,7 +41,7 @@ class CommandCase(unittest.TestCase):
                 f"  - {source}\n    listen: 127.0.0.1:{port}\n"
                 f"    nodes: {{advertise: localhost, first_port: {port + 1}, count: 2}}\n"
             )
-        head = f"version: 1\n{top}destination:\n  bootstrap_servers: [\"127.0.0.1:9\"]\n"
+        head = f'version: 1\n{top}destination:\n  bootstrap_servers: ["127.0.0.1:9"]\n  cluster_id: scripted\n'
         return self.write(head + "sources:\n" + "".join(rows))
 
     def assert_refused(self, path, *texts):
@@ -181,7 +181,7 @@ class BrokenConfiguration(CommandCase):
 
     def test_two_sources_that_share_a_region_without_a_state_topic(self):
         sources = [f"name: s{i}\n    cluster_id: {one}" for i, one in enumerate(SAME_REGION)]
-        self.assert_refused(self.config(*sources), "region 2380166484 (0x8dde7554)", "'s0'", "'s1'", ":11:17: ")
+        self.assert_refused(self.config(*sources), "region 2380166484 (0x8dde7554)", "'s0'", "'s1'", ":12:17: ")
         for top in ("", "state: {topic: t}\n"):
             self.assertEqual(run("check", "--config", self.config(*sources, top=top))[0], 0)
 
@@ -206,7 +206,7 @@ class BrokenConfiguration(CommandCase):
         self.assert_refused(self.config(*sources), "same UUID", "'s0'")
 
     def test_a_cluster_id_that_is_no_uuid_names_the_fix(self):
-        self.assert_refused(self.config("name: eu\n    cluster_id: lkc-7xz9q"), "lkc-7xz9q", "`region`", ":7:17")
+        self.assert_refused(self.config("name: eu\n    cluster_id: lkc-7xz9q"), "lkc-7xz9q", "`region`", ":8:17")
 
     def test_a_node_s_port_past_65535(self):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}", first_port=65534)
@@ -216,7 +216,7 @@ class BrokenConfiguration(CommandCase):
         for host in ("0.0.0.0", '"::"'):
             path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")
             path.write_text(path.read_text().replace("advertise: localhost", f"advertise: {host}"))
-            self.assert_refused(path, "wildcard", ":9:24: ")
+            self.assert_refused(path, "wildcard", ":10:24: ")
 
     def test_librdkafka_is_asked_about_its_properties_and_no_secret_is_printed(self):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")
@@ -361,7 +361,7 @@ class Check(CommandCase):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")
         client = '  client: {security.protocol: FOO, no.such: "1", sasl.password: secret, socket.timeout.ms: abc}\n'
         path.write_text(path.read_text().replace("sources:", client + "sources:"))
-        err = self.assert_refused(path, ":5:12: destination.client: security.protocol", "no.such", "socket.timeout.ms")
+        err = self.assert_refused(path, ":6:12: destination.client: security.protocol", "no.such", "socket.timeout.ms")
         self.assertNotIn("abc", err)
         self.assertNotIn("FOO", err)
 

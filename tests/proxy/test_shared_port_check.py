@@ -22,7 +22,8 @@ class Check(CommandCase):
 
     def file(self, eu=None, **us):
         """Two sources on one port, with these keys replaced. None removes a key."""
-        self.lines = ["version: 1", "state: off", 'destination: {bootstrap_servers: ["127.0.0.1:9"]}', "sources:"]
+        destination = 'destination: {bootstrap_servers: ["127.0.0.1:9"], cluster_id: hub}'
+        self.lines = ["version: 1", "state: off", destination, "sources:"]
         for name, cluster_id, changes in (("eu", CLUSTER_ID, eu or {}), ("us", OTHER_CLUSTER_ID, us)):
             keys = {
                 "cluster_id": cluster_id,

@@ -140,7 +140,7 @@ class Processes(IdentifyCase):
         self.start(source={"identify": {"everyone": "billing"}, "allow_clients": ["127.0.0.1"]})
         self.source.extra["identify"]["everyone"] = "shop"
         other = proxy_for(self.broker, sources=[self.source], extra={"destination": self.proxy.extra["destination"]})
-        other.args = ("--join",)
+        other.args, other.cluster_id = ("--join",), self.proxy.cluster_id
         self.addCleanup(other.close)
         other.launch()
         self.assertIn("has the same `identify`", other.wait_for_end(TIMEOUT, exit_code=1))

@@ -65,19 +65,20 @@ class AnotherCluster(Case):
         self.wait_for_readyz("ok\n")
         self.assertEqual(0, prometheus.scrape(self.admin)["mirrorpid_wrong_cluster_addresses"])
 
-    def test_a_reload_accepts_it_only_with_other_bootstrap_servers(self):
+    def test_a_reload_accepts_it_only_with_other_bootstrap_servers_and_its_id(self):
         self.replace_broker("stranger")
         self.proxy.extra["limits"]["in_flight_max"] = 7
         self.proxy.replace_config()
         wait_for_log(self.proxy, "configuration taken")
         self.assert_not_forwarded(0)
-        self.proxy.bootstrap = [f"localhost:{self.broker.port}"]
+        self.proxy.bootstrap, self.proxy.cluster_id = [f"localhost:{self.broker.port}"], "stranger"
         self.proxy.replace_config()
         self.wait_until_forwarded()
 
     def test_neither_a_reload_nor_a_start_chooses_between_bootstrap_servers_of_two_clusters(self):
         stranger = self.enterContext(ScriptedBroker(cluster_id="stranger"))
         self.proxy.bootstrap.insert(0, stranger.address)
+        self.proxy.cluster_id = None
         self.proxy.replace_config()
         wait_for_log(self.proxy, "lead to two clusters", f"{stranger.address} to stranger")
         self.session()
@@ -86,8 +87,7 @@ class AnotherCluster(Case):
         wait_for_log(self.proxy, "lead to two clusters")
         self.wait_for_readyz("lead to two clusters")
         stranger.close()
-        self.wait_for_readyz("ok\n")
-        self.session()
+        self.assertIn("cluster_id: scripted", self.proxy.wait_for_end(exit_code=1))
         self.assertEqual(0, stranger.dialled)
 
     def test_one_such_broker_of_two_leaves_the_other_in_service(self):
@@ -121,6 +121,7 @@ class AnotherCluster(Case):
 
 class DeclaredCluster(Case):
     def declare(self, **keys):
+        self.proxy.cluster_id = None
         self.proxy.extra["destination"] = {"bootstrap_servers": self.proxy.bootstrap, **keys}
         self.proxy.replace_config()
 
@@ -128,7 +129,7 @@ class DeclaredCluster(Case):
         command = [mirrorpid.program(), "check", "--connect", "-c", self.proxy.directory / "mirrorpid.yaml", *options]
         return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
-    def test_a_reload_can_declare_the_cluster_but_not_another_one(self):
+    def test_a_reload_cannot_declare_another_cluster(self):
         self.assertIn("destination.cluster_id: scripted\n", self.check().stdout)
         self.declare(cluster_id="mistyped")
         wait_for_log(self.proxy, "configuration not taken", "is scripted")

@@ -12,7 +12,7 @@ from tests.bench.mirror.cluster import Route, Topics
 from tests.bench.mirror.harness import megabytes
 from tests.bench.mirror.mirrors import Mirror, Mirrorpid
 from tests.end_to_end import released
-from tests.support import mirrorpid
+from tests.support import kafka_wire, mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
 
 
@@ -66,7 +66,12 @@ class Merger(Mirror):
 
     def _serve(self, route: Route, **keys: object) -> Process:
         file = temporary_directory("mirrorpid-bench-") / "mirrorpid.yaml"
-        file.write_text(json.dumps({"version": 1, "destination": {"bootstrap_servers": [route.destination]}, **keys}))
+        destination: dict[str, object] = {"bootstrap_servers": [route.destination]}
+        if "sources" in keys:
+            host, port = route.destination.rsplit(":", 1)
+            with kafka_wire.Connection(host, int(port)) as connection:
+                destination["cluster_id"] = connection.call("Metadata", 9, {"topics": []})["cluster_id"]
+        file.write_text(json.dumps({"version": 1, "destination": destination, **keys}))
         return self._start("serve", "--config", file)
 
 

@@ -128,7 +128,7 @@ class _KilledMerge(abc.ABC):
     def _write_configuration(self):
         config = {
             "version": 1,
-            "destination": {"bootstrap_servers": self.destination.bootstrap},
+            "destination": {"bootstrap_servers": self.destination.bootstrap, "cluster_id": self.destination.cluster_id},
             "state": {"topic": self.state_topic, "partitions": 2},
         }
         self.config_file.write_text(json.dumps(config | self._configuration()))

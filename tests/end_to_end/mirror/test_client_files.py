@@ -121,7 +121,8 @@ class Authentication(unittest.TestCase):
         cluster = {"bootstrap_servers": self.broker.login_bootstrap(listener)[0], "client_file": self.write(text)}
         state = {"topic": f"state-{next(NUMBERS)}", "partitions": 1}
         source = Source("eu", kafka.random_cluster_id())
-        return Mirrorpid([source], [], {"destination": cluster, "state": state, **extra})
+        keys = {"destination": cluster, "state": state, **extra}
+        return Mirrorpid([source], [], keys, cluster_id=self.broker.cluster_id)
 
     def test_every_form_copies(self):
         for name, text in self.files.accepted().items():

@@ -131,7 +131,8 @@ class Platforms(unittest.TestCase):
         self.create_topics("standby")
         first = ports.free_ports(5)
         nodes = {"advertise": "127.0.0.1", "first_port": first + 1, "count": 4}
-        config = {"version": 1, "destination": {"bootstrap_servers": self.source.bootstrap}, "state": "off"}
+        destination = {"bootstrap_servers": self.source.bootstrap, "cluster_id": self.source.cluster_id}
+        config = {"version": 1, "destination": destination, "state": "off"}
         config["switch"] = {"peer": {"bootstrap_servers": self.destination.bootstrap}, "topics": ["standby-.*"]}
         config["sources"] = [{"name": "apps", "listen": f"127.0.0.1:{first}", "nodes": nodes}]
         file = temporary_directory("trial-") / "config.yaml"

@@ -152,7 +152,7 @@ class StateTopicCase(unittest.TestCase):
     def setUp(self):
         self.topic = "state-" + self.id().rpartition(".test_")[2][:80]
 
-    def proxy(self, *sources, partitions=4, replication_factor=2, bootstrap=None, client=None, **state):
+    def proxy(self, *sources, partitions=4, replication_factor=2, bootstrap=None, client=None, cluster_id=None, **state):
         """mirrorpid with a state topic; by default of one source that shares its region with nobody."""
         settings = {"topic": self.topic, "partitions": partitions, "replication_factor": replication_factor, **state}
         if replication_factor is None:
@@ -165,6 +165,7 @@ class StateTopicCase(unittest.TestCase):
                 "state": settings,
                 "admin": {"listen": f"127.0.0.1:{ports.free_ports()}"},
             },
+            cluster_id=cluster_id or cluster.cluster_id,
         )  # fmt: skip
         self.addCleanup(made.close)
         return made
@@ -389,7 +390,7 @@ class Loading(StateTopicCase):
         lone = kafka.Cluster("4.4.0")
         with lone:
             lone.kill(1)
-            proxy = self.proxy(bootstrap=lone.bootstrap, replication_factor=1)
+            proxy = self.proxy(bootstrap=lone.bootstrap, cluster_id=lone.cluster_id, replication_factor=1)
             proxy.launch(fresh_ports=True)
             waiting = "the state topic is not available yet"
             wait_until(lambda: waiting in proxy.log(), START_SECONDS, "the proxy to say that it waits")

@@ -35,10 +35,11 @@ def setUpModule():
 class Proxy(Mirrorpid):
     """With an admin endpoint."""
 
-    def __init__(self, bootstrap, *sources, **extra):
+    def __init__(self, bootstrap, *sources, cluster_id=None, **extra):
         self.admin_port = ports.free_ports()
         sources = sources or (Source(SOURCE_ID, SOURCE_ID),)
-        super().__init__(sources, bootstrap, extra={"admin": {"listen": f"127.0.0.1:{self.admin_port}"}, **extra})
+        extra = {"admin": {"listen": f"127.0.0.1:{self.admin_port}"}, **extra}
+        super().__init__(sources, bootstrap, extra, cluster_id=cluster_id)
 
     def ask(self, path):
         """(status, body)"""
@@ -118,7 +119,7 @@ class OneNode(TopologyCase):
         self.cluster.create_topic("outage")
         bootstrap = self.cluster.bootstrap
         state = {"topic": "__mirror_state_late", "partitions": 4, "replication_factor": 1}
-        stateful = Proxy(bootstrap, state=state)
+        stateful = Proxy(bootstrap, cluster_id=self.cluster.cluster_id, state=state)
         self.addCleanup(stateful.close)
         with Proxy(bootstrap) as before:
             before.wait_ready()
@@ -126,7 +127,7 @@ class OneNode(TopologyCase):
             self.cluster.kill(1)
             self.assert_closed(self.connect(before, 1))
             stateful.launch(fresh_ports=True)
-            with Proxy(bootstrap) as late:
+            with Proxy(bootstrap, cluster_id=self.cluster.cluster_id) as late:
                 # Without a state topic it serves, and can reach nobody.
                 self.assertEqual(late.ask("/livez")[0], 200)
                 self.assertEqual(late.ask("/readyz")[0], 503)

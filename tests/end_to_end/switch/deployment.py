@@ -18,8 +18,12 @@ def findings(output, code):
 
 
 class Deployment:
-    def __init__(self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT):
-        """`listener`: more keys of the source, or a list of such for several. In a value, `{instance}` is replaced."""
+    def __init__(
+        self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT, has_cluster_id=True
+    ):
+        """`listener`: more keys of the source, or a list of such for several. In a value, `{instance}` is replaced.
+        `has_cluster_id`: the files name the destination's ID, which a first start needs."""
+        self.has_cluster_id = has_cluster_id
         self._timeout = timeout
         self.destination, self.peer = destination, peer
         self.switch_settings = switch or {}
@@ -55,6 +59,8 @@ class Deployment:
     def write_files(self, instead=None):
         for instance, first in enumerate(self._firsts):
             config = {"version": 1, "destination": self.destination.settings(), "state": "off"}
+            if self.has_cluster_id:
+                config["destination"].setdefault("cluster_id", self.destination.cluster_id)
             config["sources"] = list(self._sources(first))
             config["switch"] = self.switch_settings | ({"peer": self.peer.settings()} if self.peer else {})
             config["admin"] = {"listen": f"127.0.0.1:{first + len(NODES) + 1}"}

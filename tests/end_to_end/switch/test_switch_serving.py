@@ -81,7 +81,8 @@ class Serving(SwitchCase):
         a, b = self.start_clusters(DefaultCluster("4.4.0"), DefaultCluster("4.4.0"))
 
         def pinned(cluster, cluster_id):
-            return types.SimpleNamespace(settings=lambda: cluster.settings() | {"cluster_id": cluster_id})
+            settings = cluster.settings() | {"cluster_id": cluster_id}
+            return types.SimpleNamespace(settings=settings.copy, cluster_id=cluster_id)
 
         a.create_topic("orders")
         deployment = self.deploy(pinned(a, a.cluster_id), pinned(b, b.cluster_id), instances=1)
@@ -102,9 +103,13 @@ class Serving(SwitchCase):
         a, b, other = self.start_clusters(*(DefaultCluster("4.4.0") for _ in range(3)))
         name = self.enterContext(contextlib.closing(Relay(a.address())))  # stands for a DNS name
         named = types.SimpleNamespace(settings=lambda: {"bootstrap_servers": [f"127.0.0.1:{name.port}"]})
+        named.cluster_id = a.cluster_id
         a.create_topic("orders")
         other.create_topic("unrelated")
         deployment = self.deploy(named, b)
+        deployment.has_cluster_id = False  # so that the journals alone tell the clusters apart
+        deployment.write_files()
+        deployment.restart()
         writer = self.client(deployment, client.librdkafka("writer"), deployment.bootstrap, "orders")
         writer.wait_for("acknowledged")
         deployment.switch(b, "--settle", "0s")

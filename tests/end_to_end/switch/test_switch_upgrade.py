@@ -23,7 +23,7 @@ class Upgrade(SwitchCase):
     def test_the_journal_continues_and_no_command_switches_a_mix_of_releases(self):
         old, new = released.program(released.V0_3), mirrorpid.program()
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
-        deployment = Deployment(a, b)
+        deployment = Deployment(a, b, has_cluster_id=False)
         self.addCleanup(deployment.close)
         deployment.program = old
         deployment.start()
@@ -58,7 +58,7 @@ class Upgrade(SwitchCase):
     def test_instances_of_0_4_serve_beside_this_release_whose_journal_they_can_continue(self):
         old, new = released.program(released.V0_4), mirrorpid.program()
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
-        deployment = Deployment(a, b)
+        deployment = Deployment(a, b, has_cluster_id=False)
         self.addCleanup(deployment.close)
         deployment.program = old
         deployment.start()
@@ -99,7 +99,7 @@ class Upgrade(SwitchCase):
     def switch_a_mix(self, release):
         old, new = released.program(release), mirrorpid.program()
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
-        deployment = Deployment(a, b)
+        deployment = Deployment(a, b, has_cluster_id=False)
         self.addCleanup(deployment.close)
         deployment.program = old
         deployment.start()
