@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "config/file_limits.hpp"
+
 namespace config {
 namespace {
 
@@ -30,8 +32,12 @@ void read_servers(Reader& reader, const Section& section, Cluster& cluster) {
   const Entry* servers = section.require("bootstrap_servers");
   if (!servers) return;
   const auto add = [&](const YamlNode& node) {
-    if (const auto list = reader.read(node, parse_server_list))
-      for (const auto& server : list->value) cluster.add(server);
+    const auto list = reader.read(node, parse_server_list);
+    if (!list) return;
+    if (cluster.bootstrap_servers.size() + list->value.size() > bootstrap_servers_max)
+      return reader.complain(servers->value->place,
+                             fmt::format("more than {} bootstrap servers: a few are enough", bootstrap_servers_max));
+    for (const auto& server : list->value) cluster.add(server);
   };
   if (servers->value->kind == YamlNode::Kind::text) return add(*servers->value);
   if (!reader.expect(*servers->value, YamlNode::Kind::list)) return;

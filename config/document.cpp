@@ -9,7 +9,9 @@
 #include <map>
 #include <optional>
 #include <sstream>
+#include <stdexcept>
 
+#include "config/file_limits.hpp"
 #include "config/quoting.hpp"
 
 namespace config {
@@ -19,6 +21,17 @@ namespace {
 constexpr std::size_t yaml_documents_max = 10'000;
 constexpr std::size_t yaml_depth_max = 500;  // nodes are destroyed recursively
 constexpr std::string_view no_break_space = "\xc2\xa0";
+
+// How large a part of a document is with its aliases expanded.
+struct ExpandedSize {
+  std::size_t values = 0, text = 0;
+};
+
+// Leaves the parser, like its own exceptions.
+struct TooLarge : std::runtime_error {
+  TooLarge(const YAML::Mark& where, const std::string& message) : std::runtime_error(message), mark(where) {}
+  YAML::Mark mark;
+};
 
 // Makes nodes of the parser's events. Errors leave as the parser's own exception, from inside it.
 class Builder final : public YAML::EventHandler {
@@ -43,6 +56,7 @@ class Builder final : public YAML::EventHandler {
     const bool is_value = !open_.empty() && open_.back().key;
     auto node = make(YamlNode::Kind::nothing, mark, anchor);
     if (is_value) node->place = open_.back().key->place;
+    count(mark, {1, 0}, anchor);
     add(node);
   }
 
@@ -52,6 +66,7 @@ class Builder final : public YAML::EventHandler {
       throw YAML::ParserException(mark, "an alias inside of what it stands for");
     }
     if (open_.size() + node->height > yaml_depth_max) throw YAML::ParserException(mark, "more than 500 levels");
+    count(mark, sizes_.at(anchor), 0);
     add(node);
   }
 
@@ -64,19 +79,20 @@ class Builder final : public YAML::EventHandler {
     node->has_local_tag = tag.size() > 1 && tag.starts_with('!');
     // The password !secret would be read as an empty one.
     if (value.empty() && node->has_local_tag) throw YAML::ParserException(mark, "a tag without a value");
+    count(mark, {1 + static_cast<std::size_t>(std::ranges::count(value, ',')), value.size()}, anchor);
     add(node);
   }
 
   void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value style) override {
-    open(make(YamlNode::Kind::list, mark, anchor), style);
+    open(YamlNode::Kind::list, mark, anchor, style);
   }
 
   void OnSequenceEnd() override { close(); }
 
   void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value style) override {
-    open(make(YamlNode::Kind::mapping, mark, anchor), style);
+    open(YamlNode::Kind::mapping, mark, anchor, style);
   }
 
   void OnMapEnd() override { close(); }
@@ -86,7 +102,19 @@ class Builder final : public YAML::EventHandler {
   struct Open {
     std::shared_ptr<YamlNode> node;
     YamlNodePtr key;
+    YAML::anchor_t anchor;
+    ExpandedSize before;
   };
+
+  // Only a configuration is read with its aliases expanded.
+  void count(const YAML::Mark& mark, ExpandedSize size, YAML::anchor_t anchor) {
+    if (anchor != 0) sizes_[anchor] = size;
+    size_ = {size_.values + size.values, size_.text + size.text};
+    if (allows_several_ || (size_.values <= expanded_values_max && size_.text <= expanded_text_max)) return;
+    throw TooLarge(mark, fmt::format("with its aliases expanded, the file has more than {} values or {} MiB of text: "
+                                     "shorten its lists, or divide it among several processes",
+                                     expanded_values_max, expanded_text_max >> 20U));
+  }
 
   std::shared_ptr<YamlNode> make(YamlNode::Kind kind, const YAML::Mark& mark, YAML::anchor_t anchor) {
     auto node = std::make_shared<YamlNode>();
@@ -96,15 +124,19 @@ class Builder final : public YAML::EventHandler {
     return node;
   }
 
-  void open(std::shared_ptr<YamlNode> node, YAML::EmitterStyle::value style) {
+  void open(YamlNode::Kind kind, const YAML::Mark& mark, YAML::anchor_t anchor, YAML::EmitterStyle::value style) {
+    auto node = make(kind, mark, anchor);
     node->flow = style == YAML::EmitterStyle::Flow;
-    open_.push_back({std::move(node), {}});
+    open_.push_back({std::move(node), {}, anchor, size_});
+    count(mark, {1, 0}, 0);
   }
 
   void close() {
-    const YamlNodePtr node = open_.back().node;
+    const auto closed = std::move(open_.back());
     open_.pop_back();
-    add(node);
+    if (closed.anchor != 0)
+      sizes_[closed.anchor] = {size_.values - closed.before.values, size_.text - closed.before.text};
+    add(closed.node);
   }
 
   void add(const YamlNodePtr& node) {
@@ -145,6 +177,8 @@ class Builder final : public YAML::EventHandler {
   bool allows_several_;
   std::vector<Open> open_;
   std::map<YAML::anchor_t, std::shared_ptr<YamlNode>> anchored_;
+  std::map<YAML::anchor_t, ExpandedSize> sizes_;
+  ExpandedSize size_;  // so far
   std::vector<YamlNodePtr> roots_;
 };
 
@@ -210,6 +244,7 @@ std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& f
   if (!explained)
     problems.push_back({place, fmt::format("YAML syntax: {}{}{}", reason, advice.empty() ? "" : "; ", advice)});
   for (const MissingQuotes& missing : missing_quotes) {
+    if (problems.size() == problems_max) break;
     problems.push_back({place_of(yaml, missing.offset, file_name), fmt::format("YAML syntax: {}", missing.advice)});
   }
   return problems;
@@ -220,11 +255,21 @@ Documents parse_yaml(std::string_view yaml, const std::string& file_name, bool a
   if (const auto offset = find_non_text(yaml)) {
     return {{}, {{place_of(yaml, *offset, file_name), "YAML syntax: a byte that is no UTF-8 text"}}};
   }
+  // Each token needs one of these signs. yaml-cpp can queue all tokens of a file, at over 100 bytes each.
+  constexpr std::ptrdiff_t signs_max = 400'000;
+  const auto is_sign = [](char c) { return std::string_view(",:-?[]{}&*!'\"|>").find(c) != std::string_view::npos; };
+  if (std::ranges::count_if(yaml, is_sign) > signs_max)
+    return {{},
+            {{{file_name, 0, 0},
+              fmt::format("has more than {} signs of YAML, such as colons: {}", signs_max,
+                          allows_several ? "leave out other documents" : "shorten its lists")}}};
   std::istringstream stream{std::string(yaml)};
   Builder builder(yaml, file_name, allows_several);
   try {
     YAML::Parser parser(stream);
     while (parser.HandleNextDocument(builder)) continue;
+  } catch (const TooLarge& error) {
+    return {{}, {{builder.place(error.mark), error.what()}}};
   } catch (const YAML::Exception& error) {
     const auto offset = static_cast<std::size_t>(std::max(error.mark.pos, 0));
     return {{}, syntax_problems(yaml, file_name, builder.place(error.mark), offset, error.msg)};
@@ -240,11 +285,6 @@ Document parse_document(std::string_view yaml, const std::string& file_name) {
 }
 
 Documents parse_documents(std::string_view yaml, const std::string& file_name) {
-  // Each token needs one of these signs. yaml-cpp can queue all tokens of a file, at over 100 bytes each.
-  constexpr std::ptrdiff_t signs_max = 400'000;
-  const auto is_sign = [](char c) { return std::string_view(",:-?[]{}&*!'\"|>").find(c) != std::string_view::npos; };
-  if (std::ranges::count_if(yaml, is_sign) > signs_max)
-    return {{}, {{{file_name, 0, 0}, "has more than 400000 signs of YAML, such as colons: leave out other documents"}}};
   return parse_yaml(yaml, file_name, true);
 }
 

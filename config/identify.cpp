@@ -1,7 +1,11 @@
 #include "config/identify.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
-#include <filesystem>
+#include <cerrno>
+#include <system_error>
 
 #include "config/fingerprint.hpp"
 
@@ -9,10 +13,11 @@ namespace config {
 namespace {
 
 Parsed<std::string> parse_folder(std::string_view text) {
-  std::error_code error;
-  const std::filesystem::directory_iterator listing(text, error);
-  if (error) return {{}, "cannot be read as a folder: " + error.message()};
-  return {std::string(text), {}};
+  std::string path(text);
+  const int folder = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return {{}, "cannot be read as a folder: " + std::generic_category().message(errno)};
+  close(folder);
+  return {std::move(path), {}};
 }
 
 void read_folder(Reader& reader, const YamlNode& node, std::vector<Word>& folders) {

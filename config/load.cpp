@@ -236,7 +236,7 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
     if (config.switching && config.switching->peer)
       check_half_tls(reader, *config.switching->peer, "switch.peer", sources->key->place);
   }
-  note_other_sources(config);
+  note_other_sources(reader, config);
   for (auto& merge : config.merges)
     if (merge.listener) merge.listener->cluster_id = config.destination.cluster_id;
   check_logins(reader, config);
@@ -261,7 +261,6 @@ struct FileText {
 FileText read_whole_file(const std::string& path) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"), std::fclose);
   if (!file) return {{}, unreadable_file_problem(errno)};
-  // In pieces, because a service reads the file every second.
   std::string text;
   std::array<char, 4096> piece{};
   for (auto size = piece.size(); size == piece.size() && text.size() <= file_size_max;) {

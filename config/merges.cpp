@@ -1,8 +1,12 @@
 #include "config/merges.hpp"
 
+#include <bitset>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/regex.hpp>
+#include <map>
+#include <unordered_map>
 
+#include "config/file_limits.hpp"
 #include "config/mirrors.hpp"
 #include "config/topic_template.hpp"
 
@@ -75,14 +79,26 @@ void refuse_shared_group(Reader& reader, const Merge& merge, const Copy& other) 
                     "'group' is also that of '" + other.name + "', which writes elsewhere: give each its own");
 }
 
-// Different patterns can select the same topic too, which only the clusters can tell.
-bool write_same_topic(const Merge& one, const Merge& other) {
-  if (one.into != other.into || one.listener || other.listener) return false;
-  if (!one.into.empty() && !TopicTemplate::parse(one.into)) return true;
-  return std::ranges::find_first_of(one.topics, other.topics) != one.topics.end();
+using MergeSet = std::bitset<jobs_max>;  // by index
+
+// For each merge, those that write one of its topics. Different patterns can select the same topic too, which only the
+// clusters can tell.
+std::vector<MergeSet> writers_of_same_topics(const std::vector<Merge>& merges) {
+  const auto patterns_of = [](const Merge& merge) -> std::vector<std::string_view> {
+    if (merge.listener) return {};
+    if (!merge.into.empty() && !TopicTemplate::parse(merge.into)) return {""};  // all go into one topic
+    return {merge.topics.begin(), merge.topics.end()};
+  };
+  std::map<std::string_view, std::unordered_map<std::string_view, MergeSet>> writers;  // by `into` and pattern
+  for (std::size_t index = 0; index < merges.size(); ++index)
+    for (const auto pattern : patterns_of(merges[index])) writers[merges[index].into][pattern].set(index);
+  std::vector<MergeSet> all(merges.size());
+  for (std::size_t index = 0; index < merges.size(); ++index)
+    for (const auto pattern : patterns_of(merges[index])) all[index] |= writers[merges[index].into][pattern];
+  return all;
 }
 
-void check_merge(Reader& reader, const Config& config, const Merge& merge) {
+void check_merge(Reader& reader, const Config& config, const Merge& merge, const MergeSet& same_topic) {
   if (!merge.listener && !config.state)
     reader.complain(
         merge.place,
@@ -91,12 +107,13 @@ void check_merge(Reader& reader, const Config& config, const Merge& merge) {
   if (config.state && merge.into == config.state->topic)
     reader.complain(merge.place, "'into' is the state topic: choose another one");
   for (const auto& mirror : config.mirrors) refuse_shared_group(reader, merge, mirror);
-  for (const auto& other : config.merges) {
+  for (std::size_t index = 0; index < config.merges.size(); ++index) {
+    const auto& other = config.merges[index];
     if (&other < &merge && !merge.source_id.empty() && other.source_id == merge.source_id &&
         other.source.bootstrap_servers != merge.source.bootstrap_servers)
       reader.warn(merge.place, "'source_id' is also that of '" + other.name +
                                    "', which reads from other addresses: give each cluster its own");
-    if (&other != &merge && !merge.groups.empty() && write_same_topic(merge, other))
+    if (&other != &merge && !merge.groups.empty() && same_topic[index])
       reader.warn(merge.place, "'groups' cannot follow into a topic that '" + other.name +
                                    "' writes too: give each source its own, as 'into: SITE.{topic}' does");
     if (other.into != merge.into)
@@ -113,7 +130,9 @@ void check_merge(Reader& reader, const Config& config, const Merge& merge) {
 void read_merges(Reader& reader, const Section& root, Config& config, std::set<std::string>& names) {
   for (const auto& item : items_of(reader, root.find("merges"), "merge"))
     config.merges.push_back(read_merge(reader, *item, config, names));
-  for (const auto& merge : config.merges) check_merge(reader, config, merge);
+  const auto same_topics = writers_of_same_topics(config.merges);
+  for (std::size_t index = 0; index < config.merges.size(); ++index)
+    check_merge(reader, config, config.merges[index], same_topics[index]);
 }
 
 std::string start_conflict(const Merge& merge) {
@@ -122,7 +141,14 @@ std::string start_conflict(const Merge& merge) {
          "a time";
 }
 
-void note_other_sources(Config& config) {
+void note_other_sources(Reader& reader, Config& config) {
+  std::size_t size = 0;
+  for (const auto& listener : config.sources) size += sizeof(std::string) + listener.cluster_id.size();
+  if (size * config.merges.size() > listener_ids_size_max)
+    return reader.complain(
+        config.merges.back().place,
+        "each merge keeps the cluster IDs of all listeners, and this file has too many of both: move "
+        "some merges to another process");
   for (auto& merge : config.merges) {
     for (const auto& listener : config.sources) merge.other_source_ids.push_back(listener.cluster_id);
     for (const auto& other : config.merges) {

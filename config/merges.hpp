@@ -21,7 +21,7 @@ Parsed<AlterTopics> parse_alter_topics(std::string_view text);
 // Why `start` and `earlier_copies` contradict each other. Empty if they do not.
 std::string start_conflict(const Merge& merge);
 // Tells each merge the file's other merges and listeners.
-void note_other_sources(Config& config);
+void note_other_sources(Reader& reader, Config& config);
 Parsed<Batches> parse_batches(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_linger(std::string_view text);
 Parsed<std::string> parse_source_id(std::string_view text);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "config/clusters.hpp"
+#include "config/file_limits.hpp"
 #include "config/fingerprint.hpp"
 #include "config/merges.hpp"
 #include "config/patterns.hpp"
@@ -132,7 +133,8 @@ void read_copy(Reader& reader, const YamlNode& node, const Section& section, con
 std::vector<YamlNodePtr> items_of(Reader& reader, const Entry* list, const std::string& what) {
   if (!list || !reader.expect(*list->value, YamlNode::Kind::list)) return {};
   if (list->value->items.empty()) reader.complain(list->value->place, "expected at least one " + what);
-  return list->value->items;
+  const auto items = reader.items(*list->value, jobs_max, what + "s");
+  return {items.begin(), items.end()};
 }
 
 Parsed<std::string> parse_topic_part(std::string_view text) {

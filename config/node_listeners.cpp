@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
+#include <cctype>
 
 #include "config/config.hpp"
 #include "config/server_names.hpp"
@@ -12,8 +13,10 @@ bool is_served_name(const Source& source, const HostPort& address) {
   const auto& pattern = source.nodes.by_name;
   if (!pattern || !source.tls || (address.port != pattern->port && address.port != source.listen.port)) return false;
   const auto host = canonical_host(address.host);
-  return names_overlap(pattern->host, host) ||
-         std::ranges::any_of(source.tls->server_names, [&](const auto& name) { return canonical_host(name) == host; });
+  const auto is_same_letter = [](unsigned char written, char lower) { return std::tolower(written) == lower; };
+  return names_overlap(pattern->host, host) || std::ranges::any_of(source.tls->server_names, [&](const auto& name) {
+           return std::ranges::equal(name, host, is_same_letter);
+         });
 }
 
 }  // namespace
@@ -50,13 +53,21 @@ std::vector<NodeListener> node_listeners(const Source& source) {
 bool is_listener(const Source& source, const HostPort& address) {
   const auto is_here = [&](const HostPort& bound) {
     if (bound.port != address.port) return false;
-    const bool is_this_machine = hosts_overlap(address.host, "localhost") || address.host.starts_with("127.");
-    return is_wildcard(bound.host) ? is_this_machine : hosts_overlap(bound.host, address.host);
+    if (!is_wildcard(bound.host)) return hosts_overlap(bound.host, address.host);
+    return address.host.starts_with("127.") || hosts_overlap(address.host, "localhost");
   };
-  return is_here(source.listen) || is_served_name(source, address) ||
-         std::ranges::any_of(node_listeners(source), [&](const NodeListener& node) {
-           return is_here(node.bind) || node.advertise == address;  // also where something else stands between
-         });
+  if (is_here(source.listen) || is_served_name(source, address)) return true;
+  // The advertised addresses count too, also where something else stands between.
+  const auto& nodes = source.nodes;
+  if (nodes.by_name) return false;
+  if (nodes.map.empty())
+    return address.port >= nodes.first_port && address.port - nodes.first_port < nodes.count &&
+           (address.host == nodes.advertise || is_here({source.listen.host, address.port}));
+  return std::ranges::any_of(nodes.map, [&](const auto& node) {
+    const auto& [advertise, listen_port] = node.second;
+    return (listen_port == address.port && is_here({source.listen.host, listen_port})) ||
+           (advertise.port == address.port && advertise.host == address.host);
+  });
 }
 
 }  // namespace config

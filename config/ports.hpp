@@ -25,7 +25,7 @@ class Ports {
  public:
   void add(PortRange range) { ranges_.push_back(std::move(range)); }
 
-  // One complaint for each pair of ranges that meet.
+  // Complains of ranges that meet, and names one other for each.
   void check(Reader& reader);
 
  private:

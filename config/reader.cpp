@@ -6,6 +6,8 @@
 #include <array>
 #include <span>
 #include <tuple>
+
+#include "config/file_limits.hpp"
 #include "config/spelling.hpp"
 
 namespace config {
@@ -40,13 +42,21 @@ std::string_view name_of(YamlNode::Kind kind) {
   return names[static_cast<std::size_t>(kind)];
 }
 
-void sort_by_place(std::vector<Problem>& problems) {
+// Aliases repeat their problems, so more are noted than are shown.
+constexpr std::size_t noted_problems_max = 10 * problems_max;
+
+std::vector<Problem> select_problems(std::vector<Problem> problems) {
+  const bool is_complete = problems.size() < noted_problems_max;
   // By the message too: equal ones must be neighbours.
   std::ranges::sort(problems, {}, [](const Problem& problem) {
     return std::tie(problem.place.line, problem.place.column, problem.message);
   });
   const auto rest = std::ranges::unique(problems);
   problems.erase(rest.begin(), rest.end());
+  if (is_complete && problems.size() <= problems_max) return problems;
+  problems.resize(std::min(problems.size(), problems_max));
+  problems.push_back({problems.back().place, std::string(more_problems)});
+  return problems;
 }
 
 }  // namespace
@@ -59,10 +69,22 @@ std::string in_quotes(std::string_view text) {
 }
 
 void Reader::complain(const Place& place, std::string message) {
-  problems_.push_back({place, std::move(message)});
+  if (!has_enough_problems()) problems_.push_back({place, std::move(message)});
 }
 void Reader::warn(const Place& place, std::string message) {
-  warnings_.push_back({place, std::move(message)});
+  if (warnings_.size() < noted_problems_max) warnings_.push_back({place, std::move(message)});
+}
+
+bool Reader::has_enough_problems() const {
+  return problems_.size() >= noted_problems_max;
+}
+
+std::span<const YamlNodePtr> Reader::items(const YamlNode& node, std::size_t count_max, std::string_view what) {
+  if (!expect(node, YamlNode::Kind::list)) return {};
+  if (node.items.size() <= count_max) return node.items;
+  complain(node.place, fmt::format("this list has {} {}, and a file can have {}: divide them among several processes",
+                                   node.items.size(), what, count_max));
+  return {};
 }
 
 bool Reader::expect(const YamlNode& node, YamlNode::Kind kind) {
@@ -130,19 +152,21 @@ std::optional<Text> Reader::text(const YamlNode& node) {
 }
 
 std::vector<Problem> Reader::take_problems() {
-  sort_by_place(problems_);
-  return std::exchange(problems_, {});
+  return select_problems(std::exchange(problems_, {}));
 }
 
 std::vector<Problem> Reader::take_warnings() {
-  sort_by_place(warnings_);
-  return std::exchange(warnings_, {});
+  return select_problems(std::exchange(warnings_, {}));
 }
 
 Section::Section(Reader& reader, const YamlNode& node)
     : reader_(reader), place_(node.place), is_mapping_(reader.expect(node, YamlNode::Kind::mapping)) {
+  std::map<std::string_view, const Entry*> by_key;
   for (const Entry& entry : node.entries) {
-    if (is_usable(entry)) entries_.push_back(entry);
+    auto*& first = by_key[entry.key->text];
+    if (!is_usable(entry, first)) continue;
+    first = &entry;
+    entries_.push_back(entry);
   }
 }
 
@@ -152,12 +176,13 @@ Section::Section(Reader& reader, const YamlNode& node, Place place, std::initial
   std::erase_if(entries_, [&](const Entry& entry) {
     const std::string& key = entry.key->text;
     if (std::ranges::find(keys, key) != keys.end()) return false;
+    if (reader_.has_enough_problems()) return true;
     reader_.complain(entry.key->place, fmt::format("unknown {}; {}", shown_key(key), suggestion(key, keys)));
     return true;
   });
 }
 
-bool Section::is_usable(const Entry& entry) const {
+bool Section::is_usable(const Entry& entry, const Entry* first) const {
   const YamlNode& key = *entry.key;
   if (key.kind != YamlNode::Kind::text) {
     reader_.complain(key.place, "a key must be text");
@@ -167,7 +192,7 @@ bool Section::is_usable(const Entry& entry) const {
     reader_.complain(key.place, "a key has no value; is the space after its colon missing?");
     return false;
   }
-  if (const Entry* first = find(key.text)) {
+  if (first != nullptr) {
     reader_.complain(
         key.place, fmt::format("duplicate {}; the first is at {}", shown_key(key.text), to_string(first->key->place)));
     return false;

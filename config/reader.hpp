@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,6 +43,16 @@ class Reader {
   void complain(const Place& place, std::string message);
   void warn(const Place& place, std::string message);
 
+  // Further complaints are dropped, so a check that is expensive can be left out.
+  bool has_enough_problems() const;
+
+  // The items of a list. None, and a complaint, if it is no list or has too many. `what` names them, in the plural.
+  std::span<const YamlNodePtr> items(const YamlNode& node, std::size_t count_max, std::string_view what);
+
+  // For fingerprint(), which reads each file once: by whether it was read as a client file, and by its path.
+  using FileFingerprints = std::map<std::pair<bool, std::string>, std::uint64_t>;
+  FileFingerprints& file_fingerprints() { return file_fingerprints_; }
+
   // Whether the node is of that kind; complains where it is not.
   bool expect(const YamlNode& node, YamlNode::Kind kind);
 
@@ -62,7 +75,8 @@ class Reader {
     return result;
   }
 
-  // In the order of the file, each once: what an alias repeats is one mistake.
+  // In the order of the file, each once: what an alias repeats is one mistake. Behind `problems_max` of them, a last
+  // one says that there may be more.
   std::vector<Problem> take_problems();
   std::vector<Problem> take_warnings();
 
@@ -70,6 +84,7 @@ class Reader {
   const Environment& environment_;
   std::vector<Problem> problems_;
   std::vector<Problem> warnings_;
+  FileFingerprints file_fingerprints_;
 };
 
 // A mapping of the file. Making one complains about what is wrong with its keys: duplicates (the first counts), and
@@ -109,7 +124,8 @@ class Section {
     return std::move(read->text);
   }
 
-  bool is_usable(const Entry& entry) const;  // complains where it is not
+  // Complains where it is not. `first` is the earlier entry with the same key, or null.
+  bool is_usable(const Entry& entry, const Entry* first) const;
 
   Reader& reader_;
   Place place_;

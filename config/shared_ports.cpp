@@ -6,7 +6,13 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/regex.hpp>
+#include <deque>
+#include <map>
+#include <tuple>
 
+#include "config/file_limits.hpp"
+#include "config/name_index.hpp"
+#include "config/name_tokens.hpp"
 #include "config/server_names.hpp"
 
 namespace config {
@@ -36,8 +42,6 @@ struct ServedName {
 // A source with routing by name.
 struct NamedSource {
   const Source& source;
-  HostPort listen;  // with its canonical host
-  std::uint16_t advertised_port;
   std::vector<ServedName> names;
 };
 
@@ -61,24 +65,58 @@ std::vector<ServedName> check_own_names(Reader& reader, const Source& source, co
   return names;
 }
 
-void check_pair(Reader& reader, const NamedSource& earlier, const NamedSource& later) {
-  const bool share_port = earlier.listen == later.listen;
-  if (share_port &&
-      !std::ranges::is_permutation(earlier.source.proxy_protocol.accept_from, later.source.proxy_protocol.accept_from))
-    reader.complain(later.source.proxy_protocol.place.value_or(later.source.listen_place),
-                    fmt::format("'proxy_protocol.accept_from' must be that of source '{}', which has the same port, "
-                                "because the PROXY header comes before the client's server name",
-                                earlier.source.name));
-  // Sources on different ports can still be advertised at one balancer's port.
-  if (!share_port && earlier.advertised_port != later.advertised_port) return;
-  for (const auto& name : later.names)
-    for (const auto& other : earlier.names)
-      if (names_overlap(name.pattern, other.pattern))
-        return reader.complain(name.place,
-                               fmt::format("'{}' and '{}' of source '{}' at {} overlap, so a client could get the "
-                                           "wrong source's region: give each source its own names",
-                                           name.pattern, other.pattern, earlier.source.name, to_string(other.place)));
+// As `server_names_max` counts them.
+std::size_t count_names(const NamedSource& named) {
+  auto count = named.names.size();
+  for (const auto& name : named.names)
+    for (std::string_view rest = name.pattern; !rest.empty();)
+      if (node_id_in(take_token(rest))) ++count;
+  return count;
 }
+
+std::vector<Network> sorted_balancers(const Source& source) {
+  auto networks = source.proxy_protocol.accept_from;
+  std::ranges::sort(networks, {}, [](const Network& network) { return std::tie(network.address, network.prefix); });
+  return networks;
+}
+
+// The sources that clients reach at one port.
+class SharedPort {
+ public:
+  void check_balancers(Reader& reader, const Source& source) {
+    auto balancers = sorted_balancers(source);
+    if (!balancers_) balancers_.emplace(source.name, balancers);
+    if (balancers != balancers_->second)
+      reader.complain(source.proxy_protocol.place.value_or(source.listen_place),
+                      fmt::format("'proxy_protocol.accept_from' must be that of source '{}', which has the same port, "
+                                  "because the PROXY header comes before the client's server name",
+                                  balancers_->first));
+  }
+
+  // `named` must outlive the port.
+  void add(Reader& reader, const NamedSource& named) {
+    check_names(reader, named);
+    for (const auto& name : named.names) {
+      index_.add({name.pattern, named.source.name});
+      places_.emplace(name.pattern, &name.place);
+    }
+  }
+
+ private:
+  void check_names(Reader& reader, const NamedSource& named) const {
+    for (const auto& name : named.names)
+      if (const auto* other = index_.find_rival({name.pattern, named.source.name}))
+        return reader.complain(
+            name.place,
+            fmt::format("'{}' and '{}' of source '{}' at {} overlap, so a client could get the wrong "
+                        "source's region: give each source its own names",
+                        name.pattern, other->pattern, other->owner, to_string(*places_.at(other->pattern))));
+  }
+
+  NameIndex index_;
+  std::map<std::string_view, const Place*> places_;                        // by pattern
+  std::optional<std::pair<std::string, std::vector<Network>>> balancers_;  // of the first source, with its name
+};
 
 }  // namespace
 
@@ -105,16 +143,25 @@ void read_named_nodes(Reader& reader, const Section& nodes, Source& source) {
 }
 
 void check_named_sources(Reader& reader, const std::vector<Source>& sources) {
-  std::vector<NamedSource> named;
+  std::deque<NamedSource> all;
+  std::size_t names = 0;
+  std::map<std::pair<std::string, std::uint16_t>, SharedPort> bound;
+  // Sources on different ports can still be advertised at one balancer's port.
+  std::map<std::uint16_t, SharedPort> advertised;
   for (const auto& source : sources) {
     const auto& pattern = source.nodes.by_name;
-    if (!pattern) continue;
-    NamedSource later{source,
-                      {canonical_host(source.listen.host), source.listen.port},
-                      pattern->port,
-                      check_own_names(reader, source, pattern->host)};
-    for (const auto& earlier : named) check_pair(reader, earlier, later);
-    named.push_back(std::move(later));
+    if (!pattern || reader.has_enough_problems()) continue;
+    const auto& named = all.emplace_back(NamedSource{source, check_own_names(reader, source, pattern->host)});
+    names += count_names(named);
+    if (names > server_names_max)
+      return reader.complain(source.nodes_place,
+                             fmt::format("with this source, the file has more than {} server names and numbers in "
+                                         "them: use wildcards, or divide the sources among several processes",
+                                         server_names_max));
+    auto& port = bound[{canonical_host(source.listen.host), source.listen.port}];
+    port.check_balancers(reader, source);
+    port.add(reader, named);
+    advertised[pattern->port].add(reader, named);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 
+#include "config/file_limits.hpp"
 #include "config/fingerprint.hpp"
 #include "config/identify.hpp"
 #include "config/shared_ports.hpp"
@@ -254,7 +255,7 @@ std::vector<Source> read_sources(Reader& reader, const Entry& entry, Ports& port
   if (entry.value->items.empty()) reader.complain(entry.value->place, "expected at least one source");
   Unique names(reader, "name");
   Unique cluster_ids(reader, "cluster_id");
-  for (const YamlNodePtr& item : entry.value->items) {
+  for (const YamlNodePtr& item : reader.items(*entry.value, sources_max, "sources")) {
     sources.push_back(read_source(reader, *item, names, cluster_ids, ports, need));
   }
   check_named_sources(reader, sources);

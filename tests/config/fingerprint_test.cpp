@@ -42,7 +42,7 @@ TEST_CASE("what a variable holds counts") {
   CHECK(load(written, {{"HOST", "one"}}).config.fingerprint != load(written, {{"HOST", "two"}}).config.fingerprint);
 }
 
-TEST_CASE("aliases of aliases are looked at once each") {
+TEST_CASE("a file whose aliases of aliases are too many to follow has a fingerprint too") {
   std::string yaml = "a0: &a0 [x]\n";
   for (int i = 1; i < 60; ++i) {
     const auto before = "*a" + std::to_string(i - 1);

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "config/name_index.hpp"
 #include "tests/config/files.hpp"
 
 namespace config::test::names {
@@ -77,6 +78,32 @@ TEST_CASE("two patterns overlap if one name matches both") {
   CAPTURE(one, other);
   CHECK(names_overlap(one, other) == overlap);
   CHECK(names_overlap(other, one) == overlap);
+}
+
+TEST_CASE("the index finds exactly the overlapping names of other owners") {
+  std::vector<std::string> patterns;
+  for (const char* first : {"*", "a", "a1", "a2", "a01", "a{node}", "1-1", "1-{node}", "{node}-1", "{node}-2"})
+    for (const char* second : {".b", ".b1", ".b2", ".b{node}", ".b1.c"})
+      if (const auto pattern = std::string(first) + second; std::ranges::count(pattern, '{') <= 1)
+        patterns.push_back(pattern);
+  for (const auto& known : patterns) {
+    NameIndex index;
+    index.add({known, "eu"});
+    for (const auto& sought : patterns) {
+      CAPTURE(known, sought);
+      CHECK((index.find_rival({sought, "us"}) != nullptr) == names_overlap(known, sought));
+      CHECK(index.find_rival({sought, "eu"}) == nullptr);
+    }
+  }
+}
+
+TEST_CASE("a wildcard's own names do not hide another owner's in the index") {
+  NameIndex index;
+  for (const char* own : {"us.hub", "us2.hub", "us-{node}.hub"}) index.add({own, "us"});
+  index.add({"eu.hub", "eu"});
+  const auto* rival = index.find_rival({"*.hub", "us"});
+  REQUIRE(rival != nullptr);
+  CHECK(rival->pattern == "eu.hub");
 }
 
 TEST_CASE("a source that cannot share the port is refused at its line") {
