@@ -1,35 +1,33 @@
 #include "proxy/relay/logins/user_reader.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 #include <boost/container_hash/hash.hpp>
-#include <filesystem>
 
 #include "proxy/base/log.hpp"
 
 namespace proxy {
 namespace {
 
-bool is_same_folder(const std::string& one, const std::string& other) {
-  std::error_code ignored;
-  return one == other || std::filesystem::equivalent(one, other, ignored);
+// The same for all names of one folder.
+std::string folder_id(const std::string& path) {
+  struct stat folder{};
+  return stat(path.c_str(), &folder) == 0 ? fmt::format("{} {}", folder.st_dev, folder.st_ino) : "missing " + path;
 }
 
 // By path. A folder has all of its uses under each of its names, so that they take or refuse a file together.
 std::map<std::string, FileUse> uses_of(const config::Config& config) {
   std::map<std::string, FileUse> uses;
   if (!config::identifies_clients(config)) return uses;
-  std::vector<std::string> passwords;
+  std::map<std::string, FileUse> by_id;
   for (const auto& source : config.sources)
     for (const auto& folder : source.identify ? source.identify->passwords : std::vector<config::Word>())
-      passwords.push_back(uses.try_emplace(folder.text).first->first);
-  const auto clusters = config::clusters_of(config);
-  for (const auto* cluster : clusters) uses.try_emplace(cluster->logins.text);
-  for (auto& entry : uses) {
-    const auto is_it = [&](const std::string& path) { return is_same_folder(path, entry.first); };
-    entry.second.has_passwords = std::ranges::any_of(passwords, is_it);
-    for (const auto* cluster : clusters)
-      if (is_it(cluster->logins.text)) entry.second.clusters.push_back(cluster);
+      if (uses.try_emplace(folder.text).second) by_id[folder_id(folder.text)].has_passwords = true;
+  for (const auto* cluster : config::clusters_of(config)) {
+    uses.try_emplace(cluster->logins.text);
+    by_id[folder_id(cluster->logins.text)].clusters.push_back(cluster);
   }
+  for (auto& [path, use] : uses) use = by_id[folder_id(path)];
   return uses;
 }
 
