@@ -2,6 +2,8 @@
 
 import json
 import os
+import pathlib
+import re
 import resource
 import signal
 import socket
@@ -10,8 +12,10 @@ import subprocess
 import unittest
 import urllib.request
 
+from tests.end_to_end.versions import long_only
+from tests.proxy.identify_case import MARK, IdentifyCase
 from tests.proxy.peers import CLUSTER_ID, TIMEOUT, Client, ScriptedBroker, SessionCase, log_size, proxy_for, wait_for_log
-from tests.support import ports
+from tests.support import kafka_wire, ports, prometheus
 from tests.support.authority import Authority
 from tests.support.mirrorpid import Source
 from tests.support.process import temporary_directory, wait_until
@@ -34,6 +38,12 @@ class ReloadCase(SessionCase):
         self.proxy.sources = {source.name: source for source in sources}
         self.proxy.extra.update(extra or {})
         self.proxy.replace_config()
+
+    def reload(self, *sources):
+        after = log_size(self.proxy)
+        self.change(*sources)
+        self.proxy.process.send_signal(signal.SIGHUP)
+        wait_for_log(self.proxy, "configuration taken", after=after)
 
     def ask(self, client, upstream):
         client.send("Metadata", 12)
@@ -115,21 +125,13 @@ class Sources(ReloadCase):
         self.ask(*self.session(source="us"))
         self.ask(*before)
 
-    def test_after_many_reloads_the_oldest_connections_end_when_they_are_answered(self):
-        client, upstream = self.session()
-        client.send("Metadata", 12)
-        request = upstream.request()
-        others = []
-        for _ in range(3):
-            after = log_size(self.proxy)
-            self.proxy.process.send_signal(signal.SIGHUP)
-            wait_for_log(self.proxy, "configuration taken", after=after)
-            others.append(self.session())
-        upstream.answer(request)
-        self.assertEqual(client.response("Metadata", 12)[0], request.correlation_id)
-        self.assertEqual(client.read_to_end(), b"")
-        for other in others:
-            self.ask(*other)
+    def test_a_limit_of_connections_counts_those_from_before_a_reload(self):
+        before = self.session()
+        self.change(self.proxy.sources["eu"], extra={"limits": {"connections_max": 1}})
+        wait_for_log(self.proxy, "configuration taken")
+        self.client()
+        wait_for_log(self.proxy, "connection refused", "limits.connections_max")
+        self.ask(*before)
 
     def test_a_file_that_is_wrong_changes_nothing_and_is_told(self):
         before = self.session()
@@ -166,6 +168,71 @@ class Sources(ReloadCase):
         self.proxy.process.send_signal(signal.SIGHUP)
         wait_for_log(self.proxy, "configuration not taken")
         self.ask(*before)
+
+
+class Growing(ReloadCase):
+    def setUp(self):
+        self.admin = ports.free_ports()
+        self.extra = {"admin": {"listen": f"127.0.0.1:{self.admin}"}}
+        super().setUp()
+
+    def add_site(self):
+        """Returns a session of the new source."""
+        number = len(self.proxy.sources)
+        added = Source(f"s{number}", f"id-{number}", nodes=1, extra={"region": number})
+        added.choose_ports()
+        self.reload(*self.proxy.sources.values(), added)
+        return self.session(source=added.name)
+
+    def threads(self):
+        return len(os.listdir(f"/proc/{self.proxy.process.pid}/task"))
+
+    def requests(self, source):
+        samples = prometheus.scrape(self.admin).all
+        return sum(value for name, has, value in samples if (name, has) == ("mirrorpid_requests_total", {"source": source}))
+
+    def test_sites_are_added_one_by_one_and_each_earlier_connection_stays_at_the_cost_of_one_thread(self):
+        sessions = [self.session()]
+        ended, _ = self.session()  # its thread ends, and what that has counted stays
+        threads = self.threads()
+        ended.close()
+        sessions += [self.add_site() for _ in range(10)]
+        for session in sessions:
+            self.ask(*session)
+        spare = 2  # librdkafka's threads come and go
+        wait_until(lambda: self.threads() <= threads + 10 + spare, TIMEOUT, "the threads without connections to end")
+        for session in sessions:
+            self.ask(*session)
+        self.assertEqual((self.requests("eu"), self.requests("s1")), (4, 3))
+
+    @long_only
+    def test_beyond_100_earlier_configurations_the_oldest_connections_end_when_they_are_answered(self):
+        client, upstream = self.session()
+        others = [self.add_site() for _ in range(100)]
+        client.send("Metadata", 12)
+        request = upstream.request()
+        others.append(self.add_site())
+        upstream.answer(request)
+        self.assertEqual(client.response("Metadata", 12)[0], request.correlation_id)
+        self.assertEqual(client.read_to_end(), b"")
+        for other in others:
+            self.ask(*other)
+
+    def test_the_metrics_of_many_sources_can_be_scraped_while_a_connection_outlives_a_reload(self):
+        """A cost of sources squared times threads would take minutes."""
+        port = ports.free_ports(2)
+        many = []
+        for number in range(1, 1500):
+            host = f"127.1.{number // 250}.{number % 250 + 1}"
+            nodes = {"advertise": host, "first_port": port + 1, "count": 1}
+            many.append(Source(f"s{number}", f"id-{number}", extra={"region": number, "listen": f"{host}:{port}", "nodes": nodes}))
+        self.proxy.extra["limits"]["threads"] = 16
+        self.reload(self.proxy.sources["eu"], *many)
+        session = self.session()
+        self.reload(*self.proxy.sources.values())
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/metrics", timeout=TIMEOUT) as response:
+            self.assertIn(b'mirrorpid_requests_total{source="eu"} 1\n', response.read())
+        self.ask(*session)
 
 
 @unittest.skipIf(os.geteuid() != 0, "only root can be somebody else, whose threads are limited")
@@ -249,6 +316,21 @@ class Removed(ReloadCase):
         self.ask(*staying)
 
 
+class LoggingIn(IdentifyCase):
+    def test_a_login_that_outlasts_the_drain_of_its_source_succeeds_but_forwards_no_request(self):
+        self.start()
+        client = self.connect()
+        client.handshake("PLAIN", 1)
+        self.source.extra["deny_apis"] = ["Metadata"]
+        self.proxy.replace_config()
+        wait_for_log(self.proxy, "configuration taken", "drained=apps")
+        login = kafka_wire.request_frame("SaslAuthenticate", 2, 7, {"auth_bytes": f"\0shop\0{MARK}-shop".encode()}, "late")
+        client.sock.sendall(login + kafka_wire.request_frame("Metadata", 12, 8, {"topics": []}, "late"))
+        self.assertEqual(kafka_wire.parse_response("SaslAuthenticate", 2, kafka_wire.read_frame(client.sock))[1]["error_code"], 0)
+        self.assert_closed(client)
+        self.assertNotIn("Metadata", self.broker.relayed())
+
+
 class Certificates(ReloadCase):
     def sources(self):
         self.authority = Authority()
@@ -274,7 +356,20 @@ class Certificates(ReloadCase):
         self.assertEqual(client.response("Metadata", 12)[0], request.correlation_id)
         self.ask(client, upstream)
 
-    def test_a_mounted_secret_that_changes_is_taken_as_kubernetes_changes_it(self):
+    def wait_until_files_are_left_alone(self):
+        """The main thread wakes once a second. This waits until it has read nothing three times in a row."""
+        thread = pathlib.Path(f"/proc/{self.proxy.process.pid}/task/{self.proxy.process.pid}")
+        first_wakeup = {}  # by the bytes read so far
+
+        def is_idle():
+            read = (thread / "io").read_text().split()[1]
+            wakeups = int(re.search(r"^voluntary_ctxt_switches:\s*(\d+)", (thread / "status").read_text(), re.M)[1])
+            return wakeups - first_wakeup.setdefault(read, wakeups) >= 3
+
+        wait_until(is_idle, TIMEOUT, "the files not to be read any more")
+
+    def test_unchanged_files_are_not_read_and_a_mounted_secret_is_taken_as_kubernetes_changes_it(self):
+        self.wait_until_files_are_left_alone()
         first = self.certificate()
         self.authority.issue("renewed")
         later = self.authority.directory / "later"

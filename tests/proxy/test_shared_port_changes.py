@@ -1,6 +1,7 @@
 """A port with routing by SNI through reloads, beside a second instance, and across a restart under systemd."""
 
 import contextlib
+import pathlib
 import signal
 import ssl
 import sys
@@ -10,6 +11,7 @@ from tests.proxy.peers import TIMEOUT, batch, log_size, produce, proxy_for, wait
 from tests.proxy.shared_port_case import CLUSTER_IDS, SharedPortCase
 from tests.proxy.test_restart import START_WITH_SOCKETS, ServiceManager, beside
 from tests.support.mirrorpid import Source
+from tests.support.process import temporary_directory
 
 
 def reload(proxy, *sources, result="configuration taken"):
@@ -110,6 +112,73 @@ class Reloads(SharedPortCase):
         self.assert_eu_is_undisturbed()
 
 
+class ClientCas(SharedPortCase):
+    """The file of us's client CAs keeps its name."""
+
+    def setUp(self):
+        super().setUp()
+        self.bundle = temporary_directory("bundle-") / "ca.pem"
+        self.trust("us")
+        self.sources = self.source("eu"), self.source("us", {"client_ca_file": str(self.bundle)})
+        self.start(*self.sources)
+        self.staying = self.session_of("eu")
+
+    def trust(self, *names):
+        self.bundle.write_text("".join(pathlib.Path(self.client_cas[name] / "ca.pem").read_text() for name in names))
+
+    def certified_by(self, name):
+        return self.assert_served(self.connect("us.hub.example", self.context(name)), "us")
+
+    def test_connections_outlive_an_added_ca_and_are_drained_when_one_is_withdrawn(self):
+        client, upstream = self.certified_by("us")
+        self.trust("eu", "us")
+        self.assertIn('drained=""', reload(self.proxy, *self.sources))
+        self.assert_goes_on(client, upstream)
+        client.send("ListOffsets", 1)
+        request = upstream.request()
+        self.trust("eu")
+        self.assertIn("drained=us", reload(self.proxy, *self.sources))
+        upstream.answer(request)
+        self.assertEqual(client.response("ListOffsets", 1)[0], request.correlation_id)
+        self.assertEqual(client.read_to_end(), b"")
+        self.certified_by("eu")
+        self.assert_goes_on(*self.staying)
+
+    def assert_late_handshake_fails(self, *sources):
+        """The client's request leaves in one piece with the end of its handshake."""
+        client, plain, hello = self.connect_stepped("us.hub.example", self.context("us", ssl.TLSVersion.TLSv1_3))
+        self.certified_by("us")  # so the other has been accepted
+        dialled = self.broker.dialled
+        self.trust("eu")
+        reload(self.proxy, *sources)
+        with self.assertRaises((ssl.SSLError, ConnectionError)):
+            plain.sendall(hello)
+            client.send("Produce", 9, produce(batch(), acks=0))
+        self.assertEqual(self.broker.dialled, dialled)
+        self.assert_goes_on(*self.staying)
+
+    def test_a_socket_from_before_its_ca_was_replaced_gets_no_handshake(self):
+        self.assert_late_handshake_fails(*self.sources)
+
+    def test_a_socket_from_before_its_source_was_removed_gets_no_handshake(self):
+        self.assert_late_handshake_fails(self.source("eu"))
+
+
+class OwnPort(SharedPortCase):
+    def test_a_socket_from_before_its_source_changed_is_closed_without_a_handshake(self):
+        eu = Source("eu", CLUSTER_IDS["eu"], extra={"tls": self.hub.files("hub")})
+        eu.choose_ports()
+        self.port = eu.listen_port
+        self.start(eu, limits={"drain_timeout": "1h"})
+        client, plain, hello = self.connect_stepped("eu.hub.example")
+        self.session_of("eu")  # so the other has been accepted
+        eu.extra["tls"]["client_ca_file"] = self.client_cas["eu"] / "ca.pem"
+        reload(self.proxy, eu)
+        with self.assertRaises((ssl.SSLError, ConnectionError)):
+            plain.sendall(hello)
+            client.send("Produce", 9, produce(batch(), acks=0))
+
+
 class Migration(SharedPortCase):
     def test_a_reload_turns_the_bootstrap_port_of_a_source_into_a_shared_port_and_back(self):
         eu = Source("eu", CLUSTER_IDS["eu"], extra={"tls": self.hub.files("hub")})
@@ -149,6 +218,38 @@ class Joined(SharedPortCase):
         self.proxy.stop()
         for source in ("eu", "us", "ap"):
             self.session_of(source)
+
+    def assert_not_taken(self, *sources):
+        line = reload(self.proxy, *sources, result="configuration not taken")
+        self.assertIn("while another mirrorpid has the same ports", line)
+        return line
+
+    def test_a_name_that_overlaps_one_of_another_source_is_refused_until_the_other_instance_has_ended(self):
+        other = self.join()
+        for name in ("eu-0.hub.example", "*.hub.example"):
+            us = self.source("us", {"server_names": [name]})
+            self.assertIn(f"whose name {name} overlaps it", self.assert_not_taken(us))
+        other.stop()
+        reload(self.proxy, us)
+        self.assert_served(self.connect("eu.hub.example"), "us")
+
+    def test_a_name_below_the_wildcard_or_node_pattern_of_another_source_is_refused(self):
+        reload(self.proxy, self.source("us", {"server_names": ["*.hub.example", "eu-1.other.example"]}))
+        self.join()
+        self.assert_not_taken(self.source("eu"))
+        for names in (["us-3.hub.example"], ["ap.other.example"]):
+            nodes = {"advertise": "eu-{node}.other.example" if "other" in names[0] else "ap-{node}.other.example"}
+            self.assert_not_taken(self.source("ap", {"server_names": names}, nodes=nodes))
+
+    def test_a_name_is_not_free_because_an_earlier_reload_has_removed_its_source(self):
+        self.join()
+        reload(self.proxy, self.source("us"))
+        self.assert_not_taken(self.source("us", {"server_names": ["eu.hub.example"]}))
+        reload(self.proxy, self.source("eu"), self.source("us"))
+
+    def test_another_spelling_of_the_address_does_not_free_its_names(self):
+        self.join()
+        self.assert_not_taken(self.source("us", {"server_names": ["eu.hub.example"]}, listen=f"localhost:{self.port}"))
 
     def test_an_instance_that_gives_a_name_to_another_cluster_is_not_let_in(self):
         eu, us = self.source("eu"), self.source("us")

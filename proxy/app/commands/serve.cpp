@@ -17,12 +17,13 @@
 #include <utility>
 #include <vector>
 
-#include "config/load.hpp"
 #include "proxy/app/admin/admin.hpp"
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/console/commands.hpp"
+#include "proxy/app/service/config_fingerprint.hpp"
 #include "proxy/app/service/door.hpp"
 #include "proxy/app/service/file_watch.hpp"
+#include "proxy/app/service/joined_routes.hpp"
 #include "proxy/app/service/reload_socket.hpp"
 #include "proxy/app/service/service.hpp"
 #include "proxy/app/service/supervisor.hpp"
@@ -101,11 +102,6 @@ void log_totals(const Service& service) {
   }
 }
 
-std::uint64_t fingerprint_of(const std::string& path) {
-  constexpr std::uint64_t gone = 1;
-  return can_be_read_again(path) ? config::load_file(path, config::process_environment).config.fingerprint : gone;
-}
-
 Judged judge_again(const std::string& path) {
   Judged judged;
   if (can_be_read_again(path))
@@ -117,9 +113,9 @@ Judged judge_again(const std::string& path) {
 }
 
 // As long as another process has the same sockets.
-void judge_beside(const Service& service, Judged& judged, const Door& door) {
+void judge_beside(const Service& service, Judged& judged, const Door& door, JoinedRoutes& routes) {
   if (!judged.problems.empty() || !door.has_company()) return;
-  if (auto refusal = refuse_reload_beside(service.config(), judged.config); !refusal.empty())
+  if (auto refusal = routes.refuse_reload(service.config(), judged.config); !refusal.empty())
     judged.problems.push_back(std::move(refusal));
 }
 
@@ -130,7 +126,7 @@ void note_taken(Service& service, const std::vector<std::string>& problems) {
     log::error("configuration not taken, keeping the previous one", {{"reason", problem}});
 }
 
-Result<> reload(Service& service, const std::string& path, Door& door, FileWatch& watch) {
+Result<> reload(Service& service, const std::string& path, Door& door, JoinedRoutes& routes, FileWatch& watch) {
   auto judged = judge_again(path);
   constexpr std::chrono::minutes patience{1};  // for a state topic that does not load
   const auto give_up = std::chrono::steady_clock::now() + patience;
@@ -143,7 +139,7 @@ Result<> reload(Service& service, const std::string& path, Door& door, FileWatch
     if (auto refusal = refuse_reload(service.config(), judged.config); !refusal.empty())
       judged.problems.push_back(std::move(refusal));
   const bool is_right = judged.problems.empty();
-  judge_beside(service, judged, door);
+  judge_beside(service, judged, door, routes);
   if (judged.problems.empty()) {
     auto open = door.knock_again(judged.config, is_signal_pending);
     const auto done = service.reload(std::move(judged.config), std::move(open), is_cancelled);
@@ -162,14 +158,14 @@ Result<> reload(Service& service, const std::string& path, Door& door, FileWatch
 // Each is used by those behind it.
 struct Program {
   explicit Program(const std::string& config_path)
-      : path(config_path),
-        watch(can_be_read_again(path) ? std::bind_front(fingerprint_of, path) : FileWatch::Fingerprint()) {}
+      : path(config_path), watch(can_be_read_again(path) ? ConfigFingerprint(path) : FileWatch::Fingerprint()) {}
 
   const std::string path;
   std::optional<Service> service;
   std::optional<Admin> admin;
   Supervisor supervisor;
   Door door;
+  JoinedRoutes routes;
   FileWatch watch;
 };
 
@@ -212,7 +208,7 @@ std::string last_logged_error() {
 
 // Until a signal says that it is enough.
 int wait_for_end(Program& program, const sigset_t& signals) {
-  auto& [path, latest, admin, supervisor, door, watch] = program;
+  auto& [path, latest, admin, supervisor, door, routes, watch] = program;
   auto& service = *latest;
   constexpr timespec second{1, 0};
   ReloadSocket requests;
@@ -222,12 +218,13 @@ int wait_for_end(Program& program, const sigset_t& signals) {
     const int signal = sigtimedwait(&signals, nullptr, &second);
     if (is_end(signal)) return signal;
     service.look_after();
+    if (!door.has_company()) routes.forget();
     door.answer(service.config(), service.sockets());
     const bool is_requested = requests.has_requests() || signal == SIGHUP;
     Result<> reloaded;
     if (has_changed(program) || is_requested) {
       watch.has_tried();
-      reloaded = reload(service, path, door, watch);
+      reloaded = reload(service, path, door, routes, watch);
       supervisor.keep(service.sockets());
     }
     if (reloaded && !service.is_latest_refused) reloaded = check_user_files(*service.users());
@@ -253,7 +250,7 @@ std::optional<config::Config> correction(Program& program) {
   auto judged = judge_again(program.path);
   const bool is_right = judged.problems.empty();
   if (is_right && judged.config.fingerprint == service.config().fingerprint) return std::nullopt;
-  judge_beside(service, judged, program.door);
+  judge_beside(service, judged, program.door, program.routes);
   if (judged.problems.empty()) return std::move(judged.config);
   note_taken(service, judged.problems);
   if (is_right) watch.try_again();
@@ -263,7 +260,7 @@ std::optional<config::Config> correction(Program& program) {
 // Begins to serve. A configuration that is corrected while the state topic is waited for takes the place of the one
 // before, unless it cannot listen.
 Result<> begin(Program& program, std::optional<config::Config> config, bool joins, const std::function<void()>& fail) {
-  auto& [path, latest, admin, supervisor, door, watch] = program;
+  auto& [path, latest, admin, supervisor, door, routes, watch] = program;
   const std::string waiting = "waiting for the destination";
   supervisor.show(waiting);
   auto open = Supervisor::kept();
@@ -340,7 +337,7 @@ int serve(const std::string& config_path, bool joins) {
   };
   Program program(config_path);
   const auto started = begin(program, std::move(*config), joins, fail);
-  auto& [path, latest, admin, supervisor, door, watch] = program;
+  auto& [path, latest, admin, supervisor, door, routes, watch] = program;
   auto& service = *latest;
   if (!started) {
     log::error(started.error().reason);

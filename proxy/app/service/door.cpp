@@ -82,6 +82,13 @@ struct flock whole(short type) {
   return lock;
 }
 
+std::set<boost::asio::ip::tcp::endpoint> endpoints_of(const std::vector<int>& sockets) {
+  std::set<boost::asio::ip::tcp::endpoint> endpoints;
+  for (const int socket : sockets)
+    if (const auto endpoint = door_of(socket)) endpoints.insert(*endpoint);
+  return endpoints;
+}
+
 bool is_free(const config::HostPort& address) {
   boost::asio::io_context io;
   return bind_to(io, address).has_value();
@@ -127,9 +134,10 @@ std::vector<int> Door::knock(const config::Config& config, const std::function<b
 
 void Door::answer(const config::Config& config, const std::vector<int>& sockets) {
   // A port that was given up is this process's alone if it comes back.
-  std::erase_if(shared_, [&](const auto& endpoint) {
-    return std::ranges::none_of(sockets, [&](const int socket) { return door_of(socket) == endpoint; });
-  });
+  if (!shared_.empty()) {
+    const auto open = endpoints_of(sockets);
+    std::erase_if(shared_, [&](const auto& endpoint) { return !open.contains(endpoint); });
+  }
   if (const auto name = name_for(config); name != name_) {
     close_own();
     name_ = name;
@@ -189,8 +197,7 @@ Endpoints Door::leave() {
 }
 
 void Door::note_shared(const std::vector<int>& sockets) {
-  for (const int socket : sockets)
-    if (const auto endpoint = door_of(socket)) shared_.insert(*endpoint);
+  shared_.merge(endpoints_of(sockets));
 }
 
 }  // namespace proxy

@@ -14,7 +14,7 @@ namespace proxy {
 // a new version begins before the old one ends.
 //
 // Only processes of the same user are let in, and only with the same sources, destination and state topic: where two
-// would take one port's clients for different sources, strangers would meet. See refuse_reload_beside() for later.
+// would take one port's clients for different sources, strangers would meet. See JoinedRoutes for reloads.
 class Door {
  public:
   Door() = default;

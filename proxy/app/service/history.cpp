@@ -4,6 +4,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <map>
 
 namespace proxy {
 namespace {
@@ -53,13 +54,18 @@ boost::json::array table(const std::vector<std::string>& names, const std::deque
 }
 
 template <typename Row>
-std::vector<Row> rearrange(const std::vector<Row>& rows, const std::vector<std::string>& before,
-                           const std::vector<std::string>& now) {
-  std::vector<Row> rearranged(now.size());
+void rearrange(std::deque<Sample>& samples, std::vector<Row> Sample::* rows, const std::vector<std::string>& before,
+               const std::vector<std::string>& now) {
+  std::map<std::string_view, std::size_t> earlier;
+  for (std::size_t i = 0; i < before.size(); ++i) earlier.emplace(before[i], i);
+  std::vector<std::pair<std::size_t, std::size_t>> moves;
   for (std::size_t i = 0; i < now.size(); ++i)
-    if (const auto at = std::ranges::find(before, now[i]); at != before.end())
-      rearranged[i] = rows[static_cast<std::size_t>(at - before.begin())];
-  return rearranged;
+    if (const auto from = earlier.find(now[i]); from != earlier.end()) moves.emplace_back(from->second, i);
+  for (auto& sample : samples) {
+    std::vector<Row> rearranged(now.size());
+    for (const auto& [from, to] : moves) rearranged[to] = (sample.*rows)[from];
+    sample.*rows = std::move(rearranged);
+  }
 }
 
 }  // namespace
@@ -102,10 +108,8 @@ Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors) {
 
 void SampleHistory::follow(Sampled names) {
   if (names == names_) return;
-  for (auto& sample : samples_) {
-    sample.sources = rearrange(sample.sources, names_.sources, names.sources);
-    sample.mirrors = rearrange(sample.mirrors, names_.mirrors, names.mirrors);
-  }
+  rearrange(samples_, &Sample::sources, names_.sources, names.sources);
+  rearrange(samples_, &Sample::mirrors, names_.mirrors, names.mirrors);
   names_ = std::move(names);
 }
 

@@ -8,6 +8,7 @@
 #include <set>
 #include <system_error>
 #include <thread>
+#include <unordered_map>
 #include <vector>
 
 #include "proxy/app/service/job_checks.hpp"
@@ -70,24 +71,6 @@ std::set<std::string> names_of(const std::vector<Part>& parts) {
   return changed(fingerprints_of(parts));
 }
 
-// What a connection to each port, or to each name of a shared one, is: whose, and for which node.
-std::map<std::string, std::string> meanings(const config::Config& config) {
-  std::map<std::string, std::string> meanings;
-  for (const auto& source : config.sources) {
-    const auto whose = fmt::format("{} of region {}", cluster_id_of(source), region_of(source)->value);
-    const auto listen = to_string(source.listen);
-    meanings[listen] = source.nodes.by_name ? "the sources that clients name" : whose;
-    if (source.nodes.by_name && source.tls) {
-      meanings[fmt::format("{} at {}", source.nodes.by_name->host, listen)] = whose;
-      for (const auto& name : source.tls->server_names)
-        meanings[fmt::format("{} at {}", config::canonical_host(name), listen)] = whose;
-    }
-    for (const auto& node : node_listeners(source))
-      meanings[to_string(node.bind)] = fmt::format("{}, node {}", whose, node.node_id);
-  }
-  return meanings;
-}
-
 }  // namespace
 
 std::string refuse_reload(const config::Config& before, const config::Config& now) {
@@ -105,18 +88,6 @@ std::string refuse_reload(const config::Config& before, const config::Config& no
         !cluster->cluster_id.empty() && cluster->cluster_id != pinned)
       return fmt::format("the `cluster_id` of {} is {}, and {}", server_list(cluster->bootstrap_servers), pinned,
                          restart);
-  return "";
-}
-
-std::string refuse_reload_beside(const config::Config& before, const config::Config& now) {
-  const char* const end = "while another mirrorpid has the same ports: end one of the two first";
-  if (before.destination.bootstrap_servers != now.destination.bootstrap_servers)
-    return fmt::format("`destination.bootstrap_servers` cannot change {}", end);
-  if (before.switching.has_value() != now.switching.has_value()) return fmt::format("`switch` cannot be added {}", end);
-  const auto was = meanings(before);
-  for (const auto& [port, meaning] : meanings(now))
-    if (const auto at = was.find(port); at != was.end() && at->second != meaning)
-      return fmt::format("what {} stands for cannot change from {} to {} {}", port, at->second, meaning, end);
   return "";
 }
 
@@ -190,7 +161,7 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
     if (generation.store && generation.store == generations_.back().store)
       generation.tables = generations_.back().tables;
     users_->propose(generation.config);
-    auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
+    auto started = generation.server.prepare(std::move(listeners), &generations_.back().server, places());
     const bool is_new_destination =
         this->config().sources.empty() ||
         this->config().destination.bootstrap_servers != generation.config.destination.bootstrap_servers;
@@ -224,9 +195,11 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
   // A replaced store keeps the former credentials, so it may be unable to write the salts of its server's clients.
   const bool all_leave = generation.store != generations_.back().store ||
                          generation.config.destination.fingerprint != before.destination.fingerprint ||
-                         std::ranges::any_of(generations_, [](const auto& old) { return old.server.is_crowded(); });
-  const auto leaving = all_leave ? names_of(before.sources)
-                                 : changed(fingerprints_of(before.sources), fingerprints_of(generation.config.sources));
+                         places() > server().places_max() / 4;
+  auto leaving = all_leave ? names_of(before.sources)
+                           : changed(fingerprints_of(before.sources), fingerprints_of(generation.config.sources));
+  // A source's fingerprint leaves out the content of its files, because a renewed certificate closes no connection.
+  leaving.merge(server().sources_with_withdrawn_ca(generation.server));
   {
     const std::unique_lock lock(mutex_);
     generations_.splice(generations_.end(), begun->generation);
@@ -234,18 +207,18 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
   configure_log(generation.config.log);
   limit_merge_memory(generation.config.merges, generation.config.limits.merge_memory_max);
   const auto gone = changed(copy_fingerprints(before), copy_fingerprints(generation.config));
+  for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
   log::milestone("configuration taken",
                  {{"sources", fmt::format("{}", fmt::join(names_of(generation.config.sources), ", "))},
                   {"drained", fmt::format("{}", fmt::join(leaving, ", "))},
                   {"changed_copies", fmt::format("{}", fmt::join(gone, ", "))}});
-  for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
   users_->configure(generation.config);
   replace_copies(gone, std::move(begun->copies));
   look_after();
   return {};
 }
 
-// Only `identify` has changed. The server stays, because older ones are drained after a few reloads.
+// Only `identify` has changed. The server stays, because only so many earlier ones are kept.
 void Service::take_users(const config::Config& config) {
   users_->configure(config);
   const std::unique_lock lock(mutex_);
@@ -326,25 +299,47 @@ void Service::look_after() {
                 [](const auto& end) { return end.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   for (auto old = generations_.begin(); std::next(old) != generations_.end();) {
     const auto next = std::next(old);
-    if (!old->server.has_connections()) end(old);
+    if (!old->server.has_connections()) {
+      end(old);
+    } else if (!old->switch_instance && old->server.is_settled()) {  // a switch's instance uses all parts of its server
+      const std::unique_lock lock(mutex_);
+      old->server.shrink(std::bind_front(&Service::keep_counted, this));
+    }
     old = next;
   }
+  drain_oldest();
+}
+
+void Service::drain_oldest() {
   const auto now = std::chrono::steady_clock::now();
-  for (auto old = generations_.begin(); std::next(old) != generations_.end(); ++old)
-    if (std::distance(old, generations_.end()) > std::ptrdiff_t{retired_max} + 1 ||
-        now - std::next(old)->begun > retired_time_max)
+  std::size_t servers = 0, threads = 0;
+  for (auto old = std::next(generations_.rbegin()); old != generations_.rend(); ++old) {
+    ++servers;
+    threads += old->server.threads();
+    const bool is_outdated_switch = old->switch_instance && (servers > retired_switches_max ||
+                                                             now - std::prev(old)->begun > retired_switch_time_max);
+    if (servers > retired_max || threads > retired_threads_max || is_outdated_switch)
       old->server.retire(names_of(old->config.sources), server());
+  }
+}
+
+std::size_t Service::places() const {
+  std::size_t places = 0;
+  for (const auto& generation : generations_) places += generation.server.places();
+  return places;
+}
+
+void Service::keep_counted(const std::string& source, const Counters& counters) {
+  auto& kept = ended_[source];
+  kept.add(counters);
+  for (auto* latency : {&kept.proxy_latency, &kept.broker_latency}) latency->forget_recent();
 }
 
 void Service::end(Generations::iterator generation) {
   generation->server.stop();
   Generations ended;
   const std::unique_lock lock(mutex_);
-  for (const auto& total : generation->server.totals()) {
-    auto& counters = ended_[total.source];
-    counters.add(total.counters);
-    for (auto* latency : {&counters.proxy_latency, &counters.broker_latency}) latency->forget_recent();
-  }
+  generation->server.visit_counters(std::bind_front(&Service::keep_counted, this));
   ended.splice(ended.end(), generations_, generation);
 }
 
@@ -367,14 +362,13 @@ bool Service::stop(const Endpoints& shared) {
 
 std::deque<Totals> Service::totals() const {
   auto all = server().totals();
-  for (auto& total : all) {
-    if (const auto ended = ended_.find(total.source); ended != ended_.end()) total.counters.add(ended->second);
-    for (const auto& old : generations_) {
-      if (&old == &generations_.back()) continue;
-      for (const auto& before : old.server.totals())
-        if (before.source == total.source) total.counters.add(before.counters);
-    }
-  }
+  std::unordered_map<std::string_view, Counters*> by_source;
+  for (auto& total : all) by_source.emplace(total.source, &total.counters);
+  const auto add = [&](const std::string& source, const Counters& counters) {
+    if (const auto total = by_source.find(source); total != by_source.end()) total->second->add(counters);
+  };
+  for (const auto& [source, counters] : ended_) add(source, counters);
+  for (auto old = generations_.begin(); std::next(old) != generations_.end(); ++old) old->server.visit_counters(add);
   return all;
 }
 

@@ -30,10 +30,13 @@ namespace proxy {
 // One thread uses it. Others that look at it hold its lock meanwhile.
 class Service {
  public:
-  static constexpr std::size_t retired_max = 2;      // servers without a door; of more the oldest is drained
-  static constexpr std::size_t generations_max = 8;  // some wait long for answers
-  // How long such a server may last: its own connections go on with the certificates and passwords of its time.
-  static constexpr std::chrono::hours retired_time_max{24};
+  // How many earlier servers may keep their connections, and with how many threads in all. Beyond that, the oldest are
+  // drained. A server without connections has ended, and does not count.
+  static constexpr std::size_t retired_max = 100, retired_threads_max = 512;
+  // With `switch`, each of them stays a member of the journal, and logs in with the credentials of its time.
+  static constexpr std::size_t retired_switches_max = 7;
+  static constexpr std::chrono::hours retired_switch_time_max{24};
+  static constexpr std::size_t generations_max = retired_max + 6;  // drained ones can wait long for responses
 
   // The configuration must be free of problems. `on_failure` is called on another thread when nothing can be served
   // rightly any more, and the process must begin anew.
@@ -98,6 +101,9 @@ class Service {
 
   Result<Begun> begin(config::Config config, std::vector<int> open, const std::function<bool()>& is_cancelled);
   void end(Generations::iterator generation);
+  void drain_oldest();
+  void keep_counted(const std::string& source, const Counters& counters);
+  std::size_t places() const;
   void follow_switch();
   void take_users(const config::Config& config);
   std::shared_ptr<SharedStore> store_for(const config::Config& config) const;
@@ -108,7 +114,7 @@ class Service {
   const std::shared_ptr<UserDirectory> users_ = std::make_shared<UserDirectory>();
   mutable std::shared_mutex mutex_;        // of all below, which one thread changes
   Generations generations_;                // the latest last
-  std::map<std::string, Counters> ended_;  // what servers that have ended had counted, by source
+  std::map<std::string, Counters> ended_;  // what threads that have ended had counted, by source
   Runners copies_;
   std::vector<config::Mirror> switch_mirror_;  // none or one; that in `copies_`
   std::list<std::future<void>> ending_;        // mirrors that hand over what they had; whose thread uses this alone
@@ -116,9 +122,5 @@ class Service {
 
 // Why a running program cannot take `now` in the place of `before`. Empty: it can.
 std::string refuse_reload(const config::Config& before, const config::Config& now);
-
-// The same while another process has the same sockets: that one may have taken it already, or never take it, and until
-// both have, one port's clients must not be different ones' to the two.
-std::string refuse_reload_beside(const config::Config& before, const config::Config& now);
 
 }  // namespace proxy

@@ -8,6 +8,7 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <future>
+#include <set>
 
 #include "proxy/base/descriptor_limit.hpp"
 #include "proxy/kafka/net/proxy_header.hpp"
@@ -209,11 +210,13 @@ void Listeners::run_in_loop(const std::function<void()>& work) {
 }
 
 void Listeners::stop_accepting(const Endpoints& shared) {
+  if (is_stopping_) return;
+  const std::set<tcp::endpoint> served_elsewhere(shared.begin(), shared.end());
   run_in_loop([&] {
-    if (is_stopping_.exchange(true)) return;
+    is_stopping_ = true;
     for (auto& listener : listeners_) {
       ErrorCode error;
-      if (std::ranges::find(shared, listener.acceptor.local_endpoint(error)) != shared.end())
+      if (served_elsewhere.contains(listener.acceptor.local_endpoint(error)))
         close(listener);
       else
         accept_rest(listener);
@@ -222,7 +225,7 @@ void Listeners::stop_accepting(const Endpoints& shared) {
 }
 
 void Listeners::close_unnamed() {
-  run_in_loop([this] { router_.close_all(); });
+  if (has_unnamed()) run_in_loop([this] { router_.close_all(); });
 }
 
 }  // namespace proxy

@@ -24,8 +24,8 @@ class Listeners {
   Listeners(const ServerContext& server, const std::deque<SourceContext>& sources,
             const std::vector<std::unique_ptr<Worker>>& workers);
 
-  // Binds every port, without listening, unless `open` has a socket for it. `held_by_others`: the connections of an
-  // earlier server.
+  // Binds every port, without listening, unless `open` has a socket for it. `held_by_others`: the connections of
+  // earlier servers.
   Result<> bind(OpenListeners& open, std::size_t held_by_others);
   Result<> listen();
   // Runs the event loop until stop(); to be called on a thread of its own.
@@ -49,7 +49,7 @@ class Listeners {
   std::size_t connections_max() const { return connections_max_; }
   bool has_unnamed() const { return router_.waiting() > 0; }
   // Of the connections that were refused before a session began.
-  const Counters& counters(const SourceContext& source) const { return counters_[source.index]; }
+  const SourceCounters& counters() const { return counters_; }
 
  private:
   struct Listener {
@@ -73,7 +73,7 @@ class Listeners {
   std::deque<Listener> listeners_;
   NameRouter router_;
   std::size_t next_worker_ = 0;
-  std::vector<Counters> counters_;  // by SourceContext::index
+  SourceCounters counters_;
   log::Limit denials_;
   std::size_t connections_max_ = 0;
   std::atomic<bool> is_stopping_ = false;

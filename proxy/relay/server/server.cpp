@@ -7,16 +7,21 @@
 #include <charconv>
 #include <cmath>
 #include <fstream>
+#include <map>
+#include <tuple>
 
 #include "codec/api_names.hpp"
 #include "codec/crc32c.hpp"
 #include "codec/switch_apis.hpp"
+#include "config/file_limits.hpp"
 #include "config/load.hpp"
 #include "config/server_names.hpp"
 #include "mapping/cluster_id.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
+#include "proxy/relay/server/client_cas.hpp"
+#include "proxy/relay/server/offline_conf.hpp"
 
 namespace proxy {
 namespace {
@@ -43,31 +48,59 @@ std::size_t cores() {
 }
 
 void add_problem(std::vector<std::string>& problems, const config::Place& place, std::string message) {
+  if (problems.size() > config::problems_max) return;
+  if (problems.size() == config::problems_max) message = config::more_problems;
   problems.push_back(to_string(config::Problem{place, std::move(message)}));
 }
+
+// A TLS context takes a millisecond or more, and many sources name the same files. So each is made only once.
+class TlsProblems {
+ public:
+  // Empty if `make` succeeds.
+  const std::string& of(const config::Certificate& certificate, const config::TlsTerms& terms,
+                        const std::string& ca_file, const std::function<Result<TlsContext>()>& make) {
+    const auto [known, is_new] =
+        problems_.try_emplace(std::tie(certificate.cert_file, certificate.key_file, certificate.key_password, ca_file,
+                                       terms.min_version, terms.ciphers));
+    if (is_new)
+      if (const auto made = make(); !made) known->second = made.error().reason;
+    return known->second;
+  }
+
+ private:
+  using Settings =
+      std::tuple<std::string, std::string, std::string, std::string, config::TlsVersion, std::vector<std::string>>;
+  std::map<Settings, std::string> problems_;
+};
 
 void check_cluster(const config::Config& config, const config::Destination& cluster,
                    std::vector<std::string>& problems) {
   if (cluster.tls)
     if (const auto made = make_destination_tls(*cluster.tls, cluster.tls->certificate); !made)
       add_problem(problems, cluster.tls->place, made.error().reason);
+  TlsProblems tls_problems;
   for (const auto& source : config.sources) {
     if (!source.destination_certificate || !cluster.tls) continue;
-    if (const auto made = make_destination_tls(*cluster.tls, *source.destination_certificate); !made)
-      add_problem(problems, source.destination_certificate_place, made.error().reason);
+    const auto& tls = *cluster.tls;
+    const auto& certificate = *source.destination_certificate;
+    const auto& problem =
+        tls_problems.of(certificate, tls.terms, tls.ca_file, [&] { return make_destination_tls(tls, certificate); });
+    if (!problem.empty()) add_problem(problems, source.destination_certificate_place, problem);
   }
   if (config::identifies_clients(config) && !config.switching)  // the switch's mirror has the same check
     if (const auto access = Access::make(cluster); !access)
       add_problem(problems, cluster.logins.place, access.error().reason);
   const auto refused = refused_properties(cluster);
   for (const auto& [index, why] : refused) add_problem(problems, cluster.client_places[index], why);
-  if (const auto client = make_client(RD_KAFKA_PRODUCER, cluster); refused.empty() && !client)
+  auto conf = make_offline_conf(cluster);
+  const auto client = conf ? make_client(RD_KAFKA_PRODUCER, std::move(*conf)) : conf.error();
+  if (refused.empty() && !client)
     problems.push_back(cluster.client_places.empty()
                            ? client.error().reason
                            : to_string(cluster.client_places.front()) + ": " + client.error().reason);
   for (const auto& source : config.sources)
     for (const auto& server : cluster.bootstrap_servers)
-      if (config::is_listener(source, server))
+      if (problems.size() <= config::problems_max && config::is_listener(source, server))
         add_problem(problems, source.listen_place,
                     fmt::format("the destination's bootstrap server {} is a listener of source '{}': the proxy "
                                 "would connect to itself",
@@ -117,6 +150,7 @@ std::vector<std::string> Server::check(const config::Config& config) {
   };
   std::map<std::uint32_t, const config::Source*> owners;
   std::map<mapping::ClusterId, const config::Source*> ids;
+  TlsProblems tls_problems;
   for (const auto& source : config.sources) {
     if (const auto id = mapping::ClusterId::parse(source.cluster_id)) {
       const auto [at, is_new] = ids.emplace(*id, &source);
@@ -143,7 +177,10 @@ std::vector<std::string> Server::check(const config::Config& config) {
                       "without a state topic nothing keeps them apart; give one of them another `region`",
                       source.name, region->value, region->value, at->second->name));
     if (!source.tls) continue;
-    if (const auto made = make_listener_tls(*source.tls); !made) add(source.tls->place, made.error().reason);
+    const auto& tls = *source.tls;
+    const auto& problem =
+        tls_problems.of(tls.certificate, tls.terms, tls.client_ca_file, [&] { return make_listener_tls(tls); });
+    if (!problem.empty()) add(tls.place, problem);
   }
   for (const auto& source : config.sources)
     for (const auto& api : source.deny_apis)
@@ -207,7 +244,8 @@ Result<> Server::make_sources() {
   return {};
 }
 
-Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
+Result<> Server::prepare(OpenListeners open, const Server* predecessor, std::size_t held_by_others) {
+  if (predecessor != nullptr) admission_.continue_from(predecessor->admission_);
   if (auto made = make_upstreams(); !made) return made;
   if (auto made = make_sources(); !made) return made;
   // Which may be all that is known of it, where the bootstrap servers are down.
@@ -216,8 +254,7 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
       upstreams_[i].nodes.update(predecessor->upstreams_.at(i).nodes.nodes());
   certificates_ = certificate_ends(config_);
   if (config_.state && !config_.sources.empty()) store_ = shared_store_->open();
-  if (auto bound = listeners_.bind(open, predecessor != nullptr ? predecessor->listeners_.connections() : 0); !bound)
-    return bound;
+  if (auto bound = listeners_.bind(open, held_by_others); !bound) return bound;
   context_.listeners = listeners_.endpoints();
   const auto threads = config_.limits.threads > 0 ? config_.limits.threads : cores();
   const auto route = std::make_shared<const Route>(Route{upstreams_.front()});
@@ -278,12 +315,12 @@ Result<> Server::start(const std::function<bool()>& is_cancelled) {
 // Where one cannot be had, those that run already are fit for stop().
 Result<> Server::start_threads() {
   try {
-    threads_.emplace_back([this] { listeners_.run(); });
+    accepting_thread_ = std::thread([this] { listeners_.run(); });
     for (auto& worker : workers_) threads_.emplace_back([&worker = *worker] { worker.run(); });
   } catch (const std::system_error& error) {
     listeners_.close();
     if (switch_instance_) switch_instance_->stop();
-    workers_.resize(threads_.empty() ? 0 : threads_.size() - 1);
+    workers_.resize(threads_.size());
     return failure("cannot start a thread: {}", error.what());
   }
   return {};
@@ -301,8 +338,52 @@ bool Server::has_connections() const {
          std::ranges::any_of(workers_, [](const auto& worker) { return worker->has_sessions(); });
 }
 
+std::set<std::string> Server::sources_with_withdrawn_ca(const Server& successor) const {
+  std::map<std::string_view, const SourceContext*> later;
+  for (const auto& source : successor.sources_) later[source.name] = &source;
+  std::set<std::string> names;
+  for (const auto& source : sources_)
+    if (const auto same = later.find(source.name);
+        same != later.end() && !std::ranges::includes(client_cas_of(same->second->tls), client_cas_of(source.tls)))
+      names.insert(source.name);
+  return names;
+}
+
+bool Server::is_settled() {
+  if (!accepting_thread_.joinable()) return true;  // it has shrunk before
+  return !listeners_.has_unnamed() && std::ranges::none_of(workers_, &Worker::has_opening_sessions);
+}
+
+void Server::shrink(const CounterVisitor& keep) {
+  if (accepting_thread_.joinable()) {
+    listeners_.stop();
+    accepting_thread_.join();
+    watchers_.clear();
+    for (auto& upstream : upstreams_) {
+      upstream.addresses.reset();
+      upstream.tls.clear();
+    }
+    for (auto& source : sources_) source.tls.reset();  // a connection owns a share of its context
+  }
+  for (auto index = std::ssize(workers_) - 1; index >= 0; --index) {
+    const auto worker = workers_.begin() + index;
+    if ((*worker)->has_sessions()) continue;
+    const auto thread = threads_.begin() + index;
+    (*worker)->stop();
+    thread->join();
+    visit_counters((*worker)->counters(), keep);
+    workers_.erase(worker);
+    threads_.erase(thread);
+  }
+}
+
+// A connection takes two descriptors, and an event loop three.
+std::size_t Server::places() const {
+  return listeners_.connections() + 3 * (workers_.size() + 1) / 2;
+}
+
 bool Server::stop(const Endpoints& shared) {
-  if (threads_.empty()) {
+  if (threads_.empty() && !accepting_thread_.joinable()) {
     if (switch_instance_) switch_instance_->stop();
     return true;
   }
@@ -315,6 +396,7 @@ bool Server::stop(const Endpoints& shared) {
   for (auto& worker : workers_) all_through = worker->wait_until_drained(deadline) && all_through;
   for (auto& worker : workers_) worker->stop();
   listeners_.stop();
+  if (accepting_thread_.joinable()) accepting_thread_.join();
   for (auto& thread : threads_) thread.join();
   threads_.clear();
   if (switch_instance_) switch_instance_->stop();
@@ -367,10 +449,21 @@ std::deque<Totals> Server::totals() const {
     auto& total = all.emplace_back();
     total.source = source.name;
     total.region = source.mapper.home();
-    total.counters.add(listeners_.counters(source));
-    for (const auto& worker : workers_) total.counters.add(worker->counters()[source.index]);
+    if (const auto* counted = listeners_.counters().find(source.index)) total.counters.add(*counted);
+    for (const auto& worker : workers_)
+      if (const auto* counted = worker->counters().find(source.index)) total.counters.add(*counted);
   }
   return all;
+}
+
+void Server::visit_counters(const CounterVisitor& visit) const {
+  visit_counters(listeners_.counters(), visit);
+  for (const auto& worker : workers_) visit_counters(worker->counters(), visit);
+}
+
+void Server::visit_counters(const SourceCounters& counters, const CounterVisitor& visit) const {
+  for (const auto& source : sources_)
+    if (const auto* counted = counters.find(source.index)) visit(source.name, *counted);
 }
 
 }  // namespace proxy

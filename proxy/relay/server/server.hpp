@@ -30,6 +30,8 @@ struct Totals {
   Counters counters;
 };
 
+using CounterVisitor = std::function<void(const std::string& source, const Counters& counters)>;
+
 // What must be so that traffic can be served.
 struct Condition {
   std::string_view name;
@@ -61,8 +63,9 @@ class Server {
   // none: it can be started.
   static std::vector<std::string> check(const config::Config& config);
 
-  // Binds every port, without listening, unless `open` has a socket for it. What `predecessor` knows and holds counts.
-  Result<> prepare(OpenListeners open = {}, const Server* predecessor = nullptr);
+  // Binds every port, without listening, unless `open` has a socket for it. What `predecessor` knows and has admitted
+  // counts. `held_by_others` is the sum of places() of all earlier servers.
+  Result<> prepare(OpenListeners open = {}, const Server* predecessor = nullptr, std::size_t held_by_others = 0);
   // Loads the state topic, where there is one: nobody may be served before it is known whose the slots are. It is tried
   // until `is_cancelled` says so.
   Result<> load_state(const std::function<bool()>& is_cancelled);
@@ -73,8 +76,16 @@ class Server {
   // `sources` end as by stop(), the others when their clients end them.
   void retire(std::set<std::string> sources, const Server& successor);
   bool has_connections() const;
-  // They take a good part of what the descriptor limit allows.
-  bool is_crowded() const { return listeners_.connections() > listeners_.connections_max() / 4; }
+  // The sources that trust a client CA which `successor` does not trust for them. Before retire().
+  std::set<std::string> sources_with_withdrawn_ca(const Server& successor) const;
+  // After retire(): whether no connection has yet to reach its broker. It waits for the workers' threads.
+  bool is_settled();
+  // Once it is settled: frees what only new connections need, and ends the threads that have no connection. Their
+  // counters go to `keep`. No other thread may use the server meanwhile.
+  void shrink(const CounterVisitor& keep);
+  // Its share of the descriptor limit, in connections, and how many of those there may be.
+  std::size_t places() const;
+  std::size_t places_max() const { return listeners_.connections_max(); }
 
   // Takes what clients have sent by now, answers it, and ends; at most `drain_timeout`. False: not all was through.
   // `shared`: where another process listens, too, and serves who waits there.
@@ -84,6 +95,8 @@ class Server {
   void take_pulse(std::function<void()> is_alive);
 
   std::deque<Totals> totals() const;  // one a source, in the order of the configuration
+  // Visits what each thread has counted for each source, if it has counted anything.
+  void visit_counters(const CounterVisitor& visit) const;
   const ClusterMap& cluster() const { return upstreams_[switch_instance_ ? switch_instance_->active_site() : 0].nodes; }
   bool is_ready() const;
   std::vector<Condition> conditions() const;                                         // for that, one by one
@@ -101,6 +114,7 @@ class Server {
   Result<> make_sources();
   Result<> await_orders(const std::function<bool()>& is_cancelled);
   Result<> start_threads();
+  void visit_counters(const SourceCounters& counters, const CounterVisitor& visit) const;
 
   const config::Config& config_;
   std::deque<Upstream> upstreams_;  // as config::clusters_of()
@@ -115,7 +129,8 @@ class Server {
   std::optional<CollisionContext> collisions_;
   std::vector<std::unique_ptr<Worker>> workers_;
   Listeners listeners_{context_, sources_, workers_};
-  std::vector<std::thread> threads_;
+  std::thread accepting_thread_;
+  std::vector<std::thread> threads_;  // as `workers_`
   std::list<ClusterWatcher> watchers_;
   SwitchControl* switch_instance_;
   std::atomic<bool> is_serving_ = false;

@@ -108,6 +108,17 @@ void Worker::await_quiet(Clock::time_point patience_end) {
   });
 }
 
+bool Worker::has_opening_sessions() {
+  std::packaged_task<bool()> look([this] {
+    std::size_t relaying = 0;
+    context_.sessions.for_each([&](const Session& session) { relaying += session.has_reached_broker() ? 1U : 0U; });
+    return relaying < active_;
+  });
+  auto result = look.get_future();
+  asio::post(io_, [look = std::move(look)]() mutable { look(); });
+  return result.get();
+}
+
 void Worker::tell_if_idle() {
   if (active_ > 0 || is_idle_) return;
   is_idle_ = true;

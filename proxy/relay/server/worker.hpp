@@ -57,7 +57,9 @@ class Worker {
   // On any thread: the sessions that take a place of the server's, which are those that were not told to make room.
   std::size_t sessions() const { return places_; }
   bool has_sessions() const { return active_ > 0; }
-  const std::vector<Counters>& counters() const { return context_.counters; }
+  // On another thread, and waits for the worker's: whether a session has yet to reach its broker.
+  bool has_opening_sessions();
+  const SourceCounters& counters() const { return context_.counters; }
 
  private:
   using Clock = std::chrono::steady_clock;

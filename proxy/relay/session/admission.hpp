@@ -2,12 +2,13 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "config/config.hpp"
 #include "proxy/base/result.hpp"
@@ -40,7 +41,10 @@ class Admission {
   };
 
   // `config` must outlive it.
-  explicit Admission(const config::Config& config) : config_(config), by_source_(config.sources.size()) {}
+  explicit Admission(const config::Config& config);
+
+  // Before the first connection: those that outlive a reload count against the new limits too.
+  void continue_from(const Admission& predecessor);
 
   // `source`: its index. A failure says which limit.
   Result<Place> admit(std::size_t source);
@@ -50,13 +54,18 @@ class Admission {
   Result<> admit_client(Place& place, const config::IpAddress& client);
 
  private:
+  using Count = std::atomic<std::uint32_t>;
+  struct Open {
+    Count all = 0;
+    std::mutex mutex;
+    std::map<config::IpAddress, std::uint32_t> by_client;  // only where that has a limit
+  };
+
   void leave(const Place& place);
 
   const config::Config& config_;
-  std::atomic<std::uint32_t> all_ = 0;
-  std::deque<std::atomic<std::uint32_t>> by_source_;
-  std::mutex mutex_;
-  std::map<config::IpAddress, std::uint32_t> by_client_;  // only where that has a limit
+  std::shared_ptr<Open> open_ = std::make_shared<Open>();
+  std::vector<std::shared_ptr<Count>> by_source_;
 };
 
 }  // namespace proxy

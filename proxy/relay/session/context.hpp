@@ -33,6 +33,7 @@
 #include "proxy/relay/session/broker_offers.hpp"
 #include "proxy/relay/session/counters.hpp"
 #include "proxy/relay/session/queue.hpp"
+#include "proxy/relay/session/source_counters.hpp"
 #include "proxy/relay/session/turn_size.hpp"
 
 namespace proxy {
@@ -132,7 +133,7 @@ struct ThreadContext {
   std::chrono::nanoseconds lease_end = std::chrono::nanoseconds::max();  // in uptime
   // All sessions read into it, each in its turn. Aligned, also where they do: the kernel copies a tenth faster then.
   std::vector<std::byte, boost::alignment::aligned_allocator<std::byte, 4096>> buffer;
-  std::vector<Counters> counters;  // by SourceContext::index; other threads read them
+  SourceCounters counters;  // other threads read them
   SessionQueue sessions;
   std::shared_ptr<const Users> users = server.users.current();  // as of the last tick
   BrokerOffers offers;

@@ -67,14 +67,15 @@ void Session::log_refused_connection(const std::string& reason) {
 asio::awaitable<bool> Session::read_first_head() {
   if (listener_.source.tls) {
     set_deadline(tls_timeout);
-    co_await client_.wait_readable();  // who says nothing takes nobody's turn
+    if (!is_draining()) co_await client_.wait_readable();  // who says nothing takes nobody's turn
     asio::steady_timer pause(client_.socket().get_executor());
-    while (thread_.handshakes_left <= 0 && !is_over()) {
+    while (thread_.handshakes_left <= 0 && !is_over() && !is_draining()) {
       pause.expires_after(std::chrono::milliseconds(100));
       co_await pause.async_wait(no_throw);
     }
     if (!is_over() && client_.has_peer_ended()) note_cause(Cause::client);
-    if (is_over() || client_.has_peer_ended()) co_return false;
+    // A drain owes nothing to a client without a handshake, which cannot have sent a request.
+    if (is_over() || is_draining() || client_.has_peer_ended()) co_return false;
     --thread_.handshakes_left;
     if (const auto error = co_await client_.handshake(*listener_.source.tls, true, "")) {
       note_cause(error == asio::error::eof ? Cause::client : Cause::tls);
@@ -87,6 +88,7 @@ asio::awaitable<bool> Session::read_first_head() {
       client_side_ = ClientSide::ended;
       co_return false;
     }
+    if (is_drained()) co_return false;  // the handshake has outlasted the start of a drain
     clear_deadline();
   }
   set_deadline(first_head_timeout);
@@ -166,6 +168,9 @@ asio::awaitable<bool> Session::dial_broker() {
   if (is_stand_in_) requests_.refuse_joins();
   log::debug("connected to a broker",
              {{"source", listener_.source.name}, {"peer", peer()}, {"address", to_string(broker_address_)}});
+  // A login may outlast the start of a drain, but the requests that came behind it are too late.
+  if (asks_for_password() && is_draining() && client_.position() > *drain_end_)
+    from_client_.keep(from_client_.bytes(), from_client_.size());
   to_broker_.emplace(*broker_);
   advance(Phase::relaying);
   co_return !is_over();

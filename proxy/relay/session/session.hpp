@@ -47,6 +47,7 @@ class Session final : private TrafficObserver {
   // Takes what the client has sent by now, to the end of the frame, waits for the answers, and ends.
   void drain();
   const std::string& source() const { return listener_.source.name; }
+  bool has_reached_broker() const { return to_broker_.has_value(); }
   void check_deadlines(std::chrono::steady_clock::time_point now);
 
   // After the thread's route or gate has changed (gating.cpp).

@@ -11,6 +11,7 @@
 #include "proxy/kafka/clusters/access.hpp"
 #include "proxy/kafka/clusters/cluster_pin.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
+#include "proxy/relay/server/offline_conf.hpp"
 
 namespace proxy {
 namespace {
@@ -261,10 +262,8 @@ Result<> Runner::check(const config::Copy& config, const config::Cluster& destin
   for (const auto* cluster : {&config.source, &destination}) {
     if (cluster->bootstrap_servers.empty() && cluster->client.empty()) continue;  // `failover` needs no source
     if (const auto access = Access::make(*cluster); !access) return access.error();
-    // librdkafka would connect at once, and a proxy would log that as a loop.
-    auto conf = make_conf(*cluster);
+    auto conf = make_offline_conf(*cluster);
     if (!conf) return conf.error();
-    set(*conf, "bootstrap.servers", "");
     if (const auto client = make_client(RD_KAFKA_CONSUMER, std::move(*conf)); !client)
       return failure("{}: {}", cluster->client_key, client.error().reason);
   }
