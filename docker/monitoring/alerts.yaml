@@ -195,7 +195,7 @@ groups:
             Compare `process_cpu_seconds_total` with the cores that the instance may use. Add cores and raise
             `limits.threads`, or add instances. If its CPU use is low, look for other load on the host.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidproxyslow
-      # With `batches: rebuild`, requests wait long before the memory is used up. The value is always the share in use.
+      # Requests that are read whole wait long before the memory is used up. The value is always the share in use.
       - alert: MirrorpidMemoryShort
         expr: >-
           mirrorpid_memory_held_bytes / mirrorpid_memory_max_bytes > 0.8

@@ -299,7 +299,8 @@ int run(const std::vector<std::string>& words) {
   if (what == "hold")
     return hold(port(1), std::stoi(words.at(2)), words.size() > 3 ? read_file(words[3].c_str()) : "", tls);
   if (what == "push" || what == "ask")
-    return load(what == "ask" ? std::stoi(words.at(5)) : 0, port(1), words.at(2), std::stod(words.at(3)), std::stoi(words.at(4)), tls);
+    return load(what == "ask" ? std::stoi(words.at(5)) : 0, port(1), words.at(2), std::stod(words.at(3)),
+                std::stoi(words.at(4)), tls);
   throw std::runtime_error("unknown: " + what);
 }
 

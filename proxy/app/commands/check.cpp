@@ -8,6 +8,7 @@
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/commands/interruption.hpp"
 #include "proxy/app/commands/preflight.hpp"
+#include "proxy/app/commands/running_instance.hpp"
 #include "proxy/app/commands/switch.hpp"
 #include "proxy/app/commands/trial.hpp"
 #include "proxy/app/console/commands.hpp"
@@ -226,6 +227,7 @@ preflight::Report connect_listeners(const config::Config& config) {
     report.findings.add(preflight::undecided_start(error.what()));
   }
   preflight::check_salts(config, report);
+  check_running_listeners(config, report);
   return report;
 }
 
@@ -316,6 +318,11 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
       print(fmt::format("source {}: {}region {} (0x{:08x}), listens on {}, {}", source.name,
                         source.cluster_id.empty() ? "" : "cluster " + source.cluster_id + ", ", region, region,
                         to_string(source.listen), describe_nodes(source, listeners)));
+    if (format == Format::text && connect && source.transactions == config::Transactions::refuse &&
+        !source.cluster_id.empty())
+      print(fmt::format(
+          "source {}: refuses a copying tool's transactional batches, unless it gets `transactions: committed`",
+          source.name));
     if (const auto* listener = users->find(source); listener != nullptr && format == Format::text)
       print(fmt::format("source {}: identifies {}", source.name,
                         listener->users.empty() ? "nobody" : list_of(listener->users)));

@@ -10,6 +10,7 @@
 
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/commands/health_probes.hpp"
+#include "proxy/app/commands/running_instance.hpp"
 #include "proxy/app/console/commands.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/kafka/net/connect.hpp"

@@ -9,7 +9,7 @@
 #include <boost/json/parse.hpp>
 
 #include "config/server_names.hpp"
-#include "proxy/kafka/clusters/auth/http.hpp"
+#include "proxy/app/commands/running_instance.hpp"
 #include "proxy/kafka/clusters/broker_connection.hpp"
 #include "proxy/kafka/net/client_hello.hpp"
 #include "proxy/kafka/net/connect.hpp"
@@ -25,14 +25,6 @@ constexpr const char* see_the_log = "; the log of `mirrorpid serve` says why";
 // A name that the listener serves, or empty if it needs none.
 std::string served_name(const config::Source& source) {
   return source.tls && !source.tls->server_names.empty() ? config::example_name(source.tls->server_names.front()) : "";
-}
-
-// On loopback, the endpoint would refuse a host name of `admin.listen`.
-Result<auth::HttpResponse> ask_admin(const config::Admin& admin, const char* path) {
-  return auth::send_http({.peer = "admin endpoint",
-                          .url = "http://" + to_string(own_address(admin.listen)) + path,
-                          .headers = {"Host: localhost"},
-                          .route = auth::HttpRoute::local});
 }
 
 // Whether the running proxy forwards its clients to the cluster that has these nodes.
@@ -64,11 +56,6 @@ asio::awaitable<std::string> begin_handshake(config::HostPort address, std::stri
 }
 
 }  // namespace
-
-config::HostPort own_address(const config::HostPort& listen) {
-  if (!config::is_wildcard(listen.host)) return listen;
-  return {listen.host.find(':') == std::string::npos ? "127.0.0.1" : "::1", listen.port};
-}
 
 HealthProbes::Outcome HealthProbes::try_listener(const config::Source& source) {
   if (source.tls && !source.tls->client_ca_file.empty())

@@ -10,9 +10,6 @@
 
 namespace proxy {
 
-// Where the proxy can be reached from its own machine.
-config::HostPort own_address(const config::HostPort& listen);
-
 // What `health` asks of a running proxy. Each reason is empty if all is well.
 class HealthProbes {
  public:
