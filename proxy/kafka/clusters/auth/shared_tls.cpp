@@ -33,19 +33,19 @@ std::vector<std::string> settings_of(const ClientTls& tls) {
 Result<std::shared_ptr<SSL_CTX>> shared_client_tls(const ClientTls& tls) {
   using Clock = std::chrono::steady_clock;
   struct Recent {
-    std::weak_ptr<SSL_CTX> context;
+    std::shared_ptr<SSL_CTX> context;
     Clock::time_point made_at;
   };
   constexpr std::chrono::minutes age_max{1};  // the system's CAs can change
   static std::mutex mutex;
-  static std::map<std::vector<std::string>, Recent> recent;
+  // Never destroyed, because OpenSSL may have cleaned up before the statics end.
+  static auto& recent = *new std::map<std::vector<std::string>, Recent>();
 
   const bool has_certificate = !tls.certificate.cert_file.empty() || !tls.chain_pem.empty();
   const auto settings = settings_of(tls);
   const std::lock_guard lock(mutex);
   std::erase_if(recent, [&](const auto& entry) { return Clock::now() > entry.second.made_at + age_max; });
-  if (const auto found = recent.find(settings); found != recent.end() && !has_certificate)
-    if (auto context = found->second.context.lock()) return context;
+  if (const auto found = recent.find(settings); found != recent.end() && !has_certificate) return found->second.context;
   auto made = make_client_tls(tls);
   if (!made) return made.error();
   std::shared_ptr<SSL_CTX> context = std::move(*made);
