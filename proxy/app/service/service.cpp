@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/ranges.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <mutex>
@@ -27,6 +28,14 @@ namespace {
 // Both have the same levels in the same order.
 void configure_log(const config::Log& log) {
   log::configure(static_cast<log::Level>(log.level), log.format == config::LogFormat::json);
+}
+
+// A copying tool's requests are buffered one after another. If glibc returned their memory after each, the page faults
+// would cost more than the relay. Merges replace these values with their own.
+void keep_freed_buffers() {
+  constexpr int size = 16 << 20;
+  mallopt(M_MMAP_THRESHOLD, size);
+  mallopt(M_TRIM_THRESHOLD, size);
 }
 
 // Or one after the other, where no more threads can be had.
@@ -132,6 +141,7 @@ Runners Service::runners_of(const Generation& generation, const std::set<std::st
 Result<> Service::prepare(OpenListeners open) {
   configure_log(config().log);
   MemoryBudget::shared().set_max(config().limits.memory_max);
+  if (!config().sources.empty()) keep_freed_buffers();
   limit_merge_memory(config().merges, config().limits.merge_memory_max);
   users_->configure(config());
   return generations_.back().server.prepare(std::move(open));

@@ -143,11 +143,12 @@ Task Session::pump_requests() {
     if (is_over() || to_broker_->error()) co_return;
     expect_first_answer();
     if (turn.status == RequestStream::Status::full || turn.status == RequestStream::Status::busy) {
+      const bool must_yield = !requests_.awaits_produce_response();  // the others have their turn in that wait
       if (turn.status == RequestStream::Status::full)
         co_await wait_for_room();
       else
         co_await wait_for_buffered_request();
-      co_await Operation([this](auto done) { asio::post(client_.socket().get_executor(), done); });  // others' turn
+      if (must_yield) co_await Operation([this](auto done) { asio::post(client_.socket().get_executor(), done); });
       if (!thread_.has_lease()) co_await wait_for_lease();
       if (is_over()) co_return;
       window = from_client_.bytes();
