@@ -9,7 +9,7 @@ version: 1  # of this format
 # The cluster that is written to.
 destination:
   bootstrap_servers: [kafka-1.example:9092, kafka-2.example:9092]
-  # cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # as `check --connect` prints it; then no other cluster is ever written to
+  cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # as `check --connect` prints it; no other cluster is ever written to
 
   # TLS of the forwarded connections; without this key they are plain.
   # tls:
