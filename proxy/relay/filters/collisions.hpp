@@ -55,9 +55,8 @@ class Collisions {
   }
 
   void request_work(const mapping::Identity& identity) { shared_.request_work(identity); }
-  // Whether the broker would not have taken a batch for some partition of SaltWait's last probe.
-  bool has_probe_failed() const { return has_probe_failed_; }
-  void note_probe_failed(bool has_failed) { has_probe_failed_ = has_failed; }
+  // The partitions for which the broker would not take a batch, as it has told the current SaltWait.
+  std::set<PartitionKey> unwritable;
 
   // `topic`: its name, or the 16 bytes of its id.
   bool is_state_topic(std::span<const std::byte> topic, bool is_id) const;
@@ -96,7 +95,6 @@ class Collisions {
   std::map<std::string, TopicIds::Clock::time_point, std::less<>> doubts_;
   std::set<std::string> questions_;
   bool has_asked_for_state_topic_ = false;
-  bool has_probe_failed_ = false;
 };
 
 }  // namespace proxy

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
 #include <span>
 
 #include "proxy/base/memory.hpp"
@@ -21,20 +22,32 @@ namespace proxy {
 //   the connection:   ordinary --a copied batch--> copying
 //                        '-------the listener query-------'--> merge
 //
-//   a partition:      open --a retriable error--> closed --the last failed batch is stored, or refused for good--> open
-//                                                   '-----the oldest one stays away for `memory`-------------------^
+//   a partition:      open --a retriable error--> closed --each failed batch has ended or is forgotten--> open
+//
+// Failed batches are forgotten one by one, oldest first. If a partition opened at once, it could do so between two
+// retries, and librdkafka takes the later one's success for the earlier one's too.
 //
 // Connections share nothing, because a client that has changed to another one does not bring its batches back here.
 class OrderRule {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
+  // For how long a failed batch is awaited, since its error or the last return of the partition's oldest one.
   static constexpr std::chrono::seconds memory{30};
+  // The same after NOT_LEADER_OR_FOLLOWER, once the client retries a later batch. Such a batch has normally gone to
+  // another broker, and would stall its partition if the leader came back.
+  static constexpr std::chrono::seconds short_memory{5};
+  // A client that retries nothing would be refused for ever, because each refusal leaves another failed batch.
+  static constexpr std::chrono::seconds patience = 2 * memory;
   static constexpr std::size_t failed_max = 65'536;
 
   struct Batch {
     PartitionKey partition;
     std::uint64_t tag = 0;  // equal when the client sends the batch again
+  };
+  struct RetriableError {
+    PartitionKey partition;
+    bool is_not_leader = false;
   };
 
   void note_copied_batch() {
@@ -48,40 +61,43 @@ class OrderRule {
 
   // Whether the next Produce request has to wait for a response.
   bool must_wait() const { return applies() && unanswered_ > 0; }
-  // Whether the connection has to be closed, because its order would take too much memory.
-  bool is_overfull() const { return failed_count_ > failed_max; }
+  // Whether the connection has exceeded `patience` or `failed_max`.
+  bool must_close() const { return is_out_of_patience_ || failed_count_ > failed_max; }
   // False: the batch is to be refused with a retriable error.
-  bool admits(const Batch& batch, Time now) const { return !applies() || closed_.empty() || is_next(batch, now); }
+  bool admits(const Batch& batch, Time now) { return !applies() || closed_.empty() || is_next(batch, now); }
 
   // A Produce request is forwarded that will get a response.
   void note_request() { ++unanswered_; }
-  // The response to the oldest such request. `retriable` has the partitions with such an error, in ascending order.
-  void note_response(std::span<const Batch> sent, std::span<const PartitionKey> retriable, Time now);
+  // The response to the oldest such request. `errors` ascend by partition.
+  void note_response(std::span<const Batch> sent, std::span<const RetriableError> errors, Time now);
 
   std::size_t held() const { return charge_.bytes(); }
 
  private:
   enum class Client : std::uint8_t { ordinary, copying, merge };
 
-  // The failed batches of a partition. There is at least one.
-  struct Failed {
-    std::list<std::uint64_t> tags;  // in the order in which they first came
-    std::map<std::uint64_t, std::list<std::uint64_t>::iterator> places;
-    Time since;  // when the first of them got its last response, or became the first
-
-    bool has_expired(Time now) const { return now - since > memory; }
+  struct Failure {
+    std::uint64_t tag = 0;
+    Time at;
+    bool is_not_leader = false;
   };
-  using Closed = std::map<PartitionKey, Failed>;
+  // The failed batches of a partition.
+  struct Failed {
+    std::list<Failure> queue;  // in the order in which they first came
+    std::map<std::uint64_t, std::list<Failure>::iterator> places;
+    Time progress_at;  // when the partition closed, or its oldest batch last came back
+  };
 
-  bool is_next(const Batch& batch, Time now) const;
-  void note_failure(const Batch& batch, Time now);
-  void note_end(const Batch& batch);
-  Closed::iterator open(Closed::iterator partition);
-  void forget_expired(Time now);
+  bool is_next(const Batch& batch, Time now);
+  void note_failure(PartitionKey partition, const Failure& failure);
+  void remove(Failed& failed, std::uint64_t tag);
+  void forget_absent(Failed& failed, Time now, std::optional<std::uint64_t> arrived);
+  void sweep(Time now);
 
   Client client_ = Client::ordinary;
+  bool is_out_of_patience_ = false;
   std::uint32_t unanswered_ = 0;
-  Closed closed_;
+  std::map<PartitionKey, Failed> closed_;
   std::size_t failed_count_ = 0;
   Time swept_at_;
   MemoryCharge charge_;

@@ -80,7 +80,8 @@ RequestStream::Turn RequestStream::take(Bytes window, Sink& out) {
     const auto rest = window.subspan(consumed_);
     auto status = Status::none;
     switch (part_) {
-      case Part::head: status = read_head(rest); break;
+      case Part::head:
+      case Part::preview: status = read_head(rest); break;
       case Part::walk: status = walk(rest); break;
       case Part::pass: status = pass(rest); break;
       case Part::rebuild:
@@ -152,7 +153,7 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
 }
 
 RequestStream::Status RequestStream::read_head(Bytes rest) {
-  if (is_ending_) return Status::ended;
+  if (std::exchange(part_, Part::head) == Part::head && is_ending_) return Status::ended;
   if (rest.size() < codec::frame_prefix_size) return Status::more;
   // Whether what comes behind a handshake is a request or a token is known when that has been answered.
   if (setup_.in_flight.tokens.awaits_answer()) return Status::full;
@@ -218,12 +219,16 @@ RequestStream::Status RequestStream::begin_produce(Bytes rest) {
     obstacle_ = Obstacle::order;
     return Status::full;
   }
-  if (!preview.has_records && rest.size() < std::min(frame_size, ProducePreview::prefix_size)) return Status::more;
+  if (!preview.has_records && rest.size() < std::min(frame_size, ProducePreview::prefix_size)) {
+    request_ = {};
+    part_ = Part::preview;
+    return Status::more;
+  }
   frame_left_ = frame_size;
-  if (order.is_overfull())
-    return fail(fmt::format("more than {} failed batches of this connection wait for their retries: see the errors "
-                            "that its client has got",
-                            OrderRule::failed_max),
+  if (order.must_close())
+    return fail(fmt::format("a copying tool has retried no failed batch of a partition for {} s, or has over {} of "
+                            "them: let it retry after errors, and stop if that fails",
+                            OrderRule::patience.count(), OrderRule::failed_max),
                 Fault::Kind::over_limit);
   if (must_buffer(preview)) {
     request_ = {};

@@ -76,7 +76,15 @@ class RequestStream final : private RequestRewriter {
   const Fault& fault() const { return fault_; }
 
  private:
-  enum class Part : std::uint8_t { head, whole, rebuild, walk, pass, drop };
+  enum class Part : std::uint8_t {
+    head,
+    preview /* a Produce request whose first batch header is due */,
+    whole,
+    rebuild,
+    walk,
+    pass,
+    drop
+  };
   enum class Obstacle : std::uint8_t { none, state_topic, gate, login, cluster_id, order };
   using Bytes = std::span<std::byte>;
 

@@ -62,7 +62,7 @@ codec::ErrorCode retry_deferred(Bytes frame, const PendingResponse& pending, Col
     const auto deferred = std::ranges::lower_bound(pending.deferred, key, {}, &DeferredPartition::key);
     if (deferred == pending.deferred.end() || deferred->key != key) return;
     const auto code = codec::load_code(error_code);
-    if (pending.is_own && code != Code::invalid_record) collisions->note_probe_failed(true);
+    if (pending.is_own && code != Code::invalid_record) collisions->unwritable.insert(key);
     if (code != Code::invalid_record) return;
     codec::store_code(error_code, Code::not_enough_replicas);
     if (deferred->work) collisions->request_work(*deferred->work);
@@ -76,18 +76,20 @@ codec::ErrorCode acknowledge_emptied(Bytes frame, const PendingResponse& pending
   });
 }
 
-std::vector<PartitionKey> read_produce_errors(Bytes frame, const PendingResponse& pending, TrafficObserver& observer) {
-  std::vector<PartitionKey> retriable;
+std::vector<OrderRule::RetriableError> read_produce_errors(Bytes frame, const PendingResponse& pending,
+                                                           TrafficObserver& observer) {
+  std::vector<OrderRule::RetriableError> retriable;
   codec::ProduceErrors(frame, pending.version).for_each([&](const codec::ProduceError& error) {
     const PartitionKey key{PartitionKey::hash(error.topic), error.partition};
     const bool is_deferred = std::ranges::binary_search(pending.deferred, key, {}, &DeferredPartition::key);
-    const bool is_provoked = is_deferred || std::ranges::binary_search(pending.emptied, key) ||
+    const bool is_provoked = std::ranges::binary_search(pending.refusable, key) ||
+                             std::ranges::binary_search(pending.emptied, key) ||
                              std::ranges::binary_search(pending.carried, key, {}, &CarriedPartition::key);
     if (error.code != Code::invalid_record || !is_provoked) observer.on_produce_error(error);
     if (!produce_errors::is_lasting(error.code) || (error.code == Code::invalid_record && is_deferred))
-      retriable.push_back(key);
+      retriable.push_back({key, error.code == Code::not_leader_or_follower});
   });
-  std::ranges::sort(retriable);
+  std::ranges::sort(retriable, {}, &OrderRule::RetriableError::partition);
   return retriable;
 }
 

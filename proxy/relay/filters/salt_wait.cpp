@@ -27,6 +27,7 @@ std::vector<Unsalted> find_unsalted(std::span<std::byte> frame, const StreamSetu
     if (std::exchange(entered, partition.topic.data()) != partition.topic.data())
       partition.has_topic_id ? place.enter_by_id(partition.topic) : place.enter_by_name(partition.topic);
     place.key.partition = codec::load<boost::endian::big_int32_t>(partition.index);
+    if (setup.collisions->unwritable.contains(place.key)) return;
     const auto judgement = setup.collisions->refine(setup.mapper.decide(facts_of(batch)), {batch.producer_id}, place);
     if (is_deferred(judgement.decision.outcome)) found.push_back({partition, {place.key, judgement.work}});
   });
@@ -67,18 +68,19 @@ std::vector<std::byte> probe_frame(std::span<std::byte> frame, std::span<const U
 
 bool SaltWait::is_over(std::span<std::byte> frame, const StreamSetup& setup, Sink& out, Clock::time_point now) {
   using namespace std::chrono_literals;
-  if (!since_) since_ = now;
+  auto& collisions = *setup.collisions;
+  if (!since_) {
+    since_ = now;
+    collisions.unwritable.clear();
+  }
   const auto unsalted = find_unsalted(frame, setup);
   if (unsalted.empty() || now - *since_ > time_max) return true;
   // A salt takes milliseconds, unless the state topic has lost a leader.
   pause_ = std::clamp(std::chrono::duration_cast<std::chrono::milliseconds>(now - *since_) / 4, 1ms, 500ms);
   auto& in_flight = setup.in_flight;
-  auto& collisions = *setup.collisions;
   if (in_flight.has_own()) return false;
-  if (std::exchange(has_probed_, false)) {
-    if (collisions.has_probe_failed()) return true;
-    if (!collisions.questions().empty()) return false;  // the session asks only while no probe is in flight
-  }
+  // The session asks for topic IDs only while no probe is in flight.
+  if (std::exchange(has_probed_, false) && !collisions.questions().empty()) return false;
   const auto head = codec::load<codec::RequestHead>(frame);
   in_flight.push(
       {.correlation_id = own_correlation_id, .api_key = head.api_key, .version = head.api_version, .is_own = true});
@@ -86,7 +88,6 @@ bool SaltWait::is_over(std::span<std::byte> frame, const StreamSetup& setup, Sin
     in_flight.add(one.deferred);
     in_flight.add_refusable(one.deferred.key);
   }
-  collisions.note_probe_failed(false);
   out.add_copy(probe_frame(frame, unsalted));
   has_probed_ = true;
   return false;

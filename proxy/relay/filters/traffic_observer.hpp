@@ -43,7 +43,7 @@ class TrafficObserver {
   virtual void on_state_topic_protected() {}
   virtual void on_response(std::uint64_t /*bytes of it and of its request*/) {}
   virtual void on_refusal_ignored(const BatchPlace&) {}
-  virtual void on_produce_error(const codec::ProduceError&) {}  // not one that the proxy replaces
+  virtual void on_produce_error(const codec::ProduceError&) {}  // not one that the proxy has provoked
   virtual void on_rebootstrap_required() {}
   virtual void on_node_left_out(std::int32_t) {}
   virtual void on_id(IdEvent, mapping::ProducerId /*as it came*/) {}

@@ -143,27 +143,37 @@ def numbered(number, producer_id=7):
 class CopyingTool(OrderCase):
     """The brokers themselves give these errors."""
 
-    def copy(self, batches, source="eu"):
+    def connect(self, source="eu", node=1):
+        return self.enterContext(kafka_wire.Connection(*self.proxy.node_address(source, node)))
+
+    def send(self, connection, batch):
+        data = [{"name": self.topic, "partition_data": [{"index": 0, "records": batch}]}]
+        connection.send("Produce", 9, {"acks": -1, "timeout_ms": 30_000, "topic_data": data})
+
+    def copy(self, connection, batches):
         """Keeps five requests in flight, and sends a failed batch again before any new one. Returns the errors."""
         waiting, in_flight, errors = collections.deque(batches), collections.deque(), []
         deadline = time.monotonic() + TIMEOUT
-        with kafka_wire.Connection(*self.proxy.node_address(source, 1)) as connection:
-            while waiting or in_flight:
-                self.assertLess(time.monotonic(), deadline, errors[-20:])
-                while waiting and len(in_flight) < IN_FLIGHT:
-                    in_flight.append(waiting.popleft())
-                    data = [{"name": self.topic, "partition_data": [{"index": 0, "records": in_flight[-1]}]}]
-                    connection.send("Produce", 9, {"acks": -1, "timeout_ms": 30_000, "topic_data": data})
-                batch = in_flight.popleft()
-                if error := result_of(connection.receive())["error_code"]:
-                    errors.append(error)
-                    waiting.appendleft(batch)
+        while waiting or in_flight:
+            self.assertLess(time.monotonic(), deadline, errors[-20:])
+            while waiting and len(in_flight) < IN_FLIGHT:
+                in_flight.append(waiting.popleft())
+                self.send(connection, in_flight[-1])
+            batch = in_flight.popleft()
+            if error := result_of(connection.receive())["error_code"]:
+                errors.append(error)
+                waiting.appendleft(batch)
         return errors
+
+    def move_leader(self):
+        admin.reassign(HUB, self.topic, {0: [1, 2, 3]})
+        wait_until(lambda: admin.elect_preferred(HUB, self.topic) == 1, TIMEOUT, "the election")
+        wait_until(lambda: HUB.end_offset(self.topic, 0, 1) is not None, TIMEOUT, "the new leader")
 
     def assert_in_order_after(self, error, cure, producer_id=7):
         self.serve(Source("eu", kafka.random_cluster_id()))
         self.follow(CureAfterFirstError(cure))
-        errors = self.copy([numbered(number, producer_id) for number in range(20)])
+        errors = self.copy(self.connect(), [numbered(number, producer_id) for number in range(20)])
         self.assertEqual(list(range(20)), self.stored()[1])
         self.assertEqual([error] + [NOT_ENOUGH_REPLICAS] * (IN_FLIGHT - 1), errors)
         self.assertEqual(IN_FLIGHT - 1, prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"])
@@ -175,13 +185,19 @@ class CopyingTool(OrderCase):
         self.assert_in_order_after(UNKNOWN_TOPIC, self.create_topic, producer_id=-1)
 
     def test_after_a_broker_was_not_the_leader_yet(self):
-        def move_leader():
-            admin.reassign(HUB, self.topic, {0: [1, 2, 3]})
-            wait_until(lambda: admin.elect_preferred(HUB, self.topic) == 1, TIMEOUT, "the election")
-            wait_until(lambda: HUB.end_offset(self.topic, 0, 1) is not None, TIMEOUT, "the new leader")
-
         self.create_topic(leader=2)
-        self.assert_in_order_after(NOT_LEADER, move_leader)
+        self.assert_in_order_after(NOT_LEADER, self.move_leader)
+
+    def test_after_a_failed_batch_has_gone_to_another_broker_and_the_leader_has_come_back(self):
+        self.create_topic(leader=2)
+        self.serve(Source("eu", kafka.random_cluster_id()))
+        kept = self.connect()
+        self.send(kept, numbered(0))
+        self.assertEqual(NOT_LEADER, result_of(kept.receive())["error_code"])
+        self.assertEqual([], self.copy(self.connect(node=2), [numbered(0)]))
+        self.move_leader()
+        self.copy(kept, map(numbered, range(1, 20)))
+        self.assertEqual(list(range(20)), self.stored()[1])
 
     def test_after_too_few_replicas(self):
         def in_sync():
@@ -200,8 +216,9 @@ class CopyingTool(OrderCase):
     def test_while_one_of_two_producers_waits_for_its_salt(self):
         self.create_topic()
         self.serve(*collisions.sources(collisions.FIRST, collisions.SECOND), state={"topic": "salts", "partitions": 3})
-        self.copy([numbered(0)], collisions.SECOND)
-        errors = self.copy([numbered(number, 7 + number % 2) for number in range(1, 20)], collisions.SECOND)
+        connection = self.connect(collisions.SECOND)
+        self.copy(connection, [numbered(0)])
+        errors = self.copy(connection, [numbered(number, 7 + number % 2) for number in range(1, 20)])
         batches, numbers = self.stored()
         self.assertEqual(list(range(20)), numbers)
         self.assertEqual({NOT_ENOUGH_REPLICAS}, set(errors))

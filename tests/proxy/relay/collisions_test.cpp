@@ -319,6 +319,22 @@ TEST_CASE("a request with acks=0 gets no salt and does not wait if its client ma
   CHECK(shared.works.empty());
 }
 
+TEST_CASE("a request with acks=0 goes on waiting for the partitions to which its client may write") {
+  constexpr std::int16_t not_leader = 6;
+  Shared shared;
+  Session session(shared, other);
+  session.collisions.learn("orders", orders());
+  auto out = support::request_head(0, by_name, true);
+  out.null_string().integer(std::int16_t{0}).integer(0).array(1).string("orders").array(2);
+  for (const int partition : {2, 3}) out.integer(partition).bytes(support::batch({})).no_tags();
+  session.poll(out.no_tags().no_tags().frame());
+  session.connection.receive(as_own(produce_response({{2, not_leader}, {3, invalid_record}}), 4));
+  CHECK(session.poll().status == Status::busy);
+  shared.settle(identity(5));
+  CHECK(session.poll().status == Status::more);
+  CHECK(session.connection.observer.batches.at(1).outcome == Outcome::mapped);
+}
+
 TEST_CASE("a request with acks=0 waits for a limited time") {
   const Finally restore([before = ready_at] { ready_at = before; });
   Shared shared;

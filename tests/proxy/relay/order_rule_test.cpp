@@ -14,9 +14,10 @@ namespace {
 
 using namespace std::chrono_literals;
 using Batch = OrderRule::Batch;
+using Errors = std::vector<OrderRule::RetriableError>;
 using Time = OrderRule::Time;
 
-enum class Reply : std::uint8_t { stored, retriable, lasting };
+enum class Reply : std::uint8_t { stored, retriable, not_leader, lasting };
 
 PartitionKey partition(int index) {
   return {.topic = 1, .partition = index};
@@ -25,13 +26,14 @@ PartitionKey partition(int index) {
 struct Connection {
   Connection() { rule.note_copied_batch(); }
 
-  // Sends one request, and returns whether its batch was admitted. `reply` is the broker's to an admitted batch.
+  // Sends one request, and returns whether its batch was admitted. A refused one gets a retriable error.
   bool exchange(std::uint64_t tag, Reply reply = Reply::stored, int index = 0) {
     const std::array sent{Batch{partition(index), tag}};
     rule.note_request();
     const bool is_admitted = rule.admits(sent[0], now);
-    std::vector<PartitionKey> retriable;
-    if (!is_admitted || reply == Reply::retriable) retriable.push_back(sent[0].partition);
+    Errors retriable;
+    if (!is_admitted || reply == Reply::retriable || reply == Reply::not_leader)
+      retriable.push_back({sent[0].partition, reply == Reply::not_leader});
     rule.note_response(sent, retriable, now);
     return is_admitted;
   }
@@ -46,13 +48,20 @@ class Simulation {
   static constexpr int partitions = 3;
   static constexpr std::uint64_t batches = 40, window = 5;
 
-  explicit Simulation(std::uint32_t seed) : random_(seed) { rule_.note_copied_batch(); }
+  // The connection begins with batches that have failed, and have then gone to another broker.
+  explicit Simulation(std::uint32_t seed) : random_(seed) {
+    rule_.note_copied_batch();
+    for (auto stale = random_() % 4; stale > 0; --stale) {
+      const auto key = partition(static_cast<int>(random_() % partitions));
+      rule_.note_response(std::array{Batch{key, batches + stale}}, Errors{{key, chance(50)}}, now_);
+    }
+  }
 
   // Returns the partitions' logs.
   std::array<std::vector<std::uint64_t>, partitions> run() {
     const auto is_done = [](const auto& log) { return log.size() == batches; };
     for (int step = 0; step < 100'000 && !std::ranges::all_of(logs_, is_done); ++step) {
-      now_ += 1ms;
+      now_ += 10ms;
       if (chance(50)) send();
       if (chance(50) && !socket_.empty() && !rule_.must_wait()) forward();
       if (chance(50) && !forwarded_.empty()) respond();
@@ -95,7 +104,7 @@ class Simulation {
   void respond() {
     const auto request = std::move(forwarded_.front());
     forwarded_.pop_front();
-    std::vector<PartitionKey> retriable;
+    Errors retriable;
     for (std::size_t at = 0; at < request.batches.size(); ++at) {
       const auto& batch = request.batches[at];
       const auto index = static_cast<std::size_t>(batch.partition.partition);
@@ -103,7 +112,7 @@ class Simulation {
       if (request.are_admitted[at] && chance(80)) {
         logs_[index].push_back(batch.tag);
       } else {
-        retriable.push_back(batch.partition);
+        retriable.push_back({batch.partition, chance(30)});
         failed_[index].insert(batch.tag);
       }
     }
@@ -132,47 +141,44 @@ TEST_CASE("whatever fails and in whichever order it is retried, each partition g
     for (const auto& log : simulation.run()) REQUIRE(log == all);
     REQUIRE(simulation.refusals() > 0);
     REQUIRE(simulation.rule().held() == 0);
+    REQUIRE_FALSE(simulation.rule().must_close());
   }
 }
 
-// The model has the rule's states in their plainest form: a queue and a time for each partition.
-TEST_CASE("the order rule agrees with its model for any batches, errors and pauses") {
-  struct Model {
-    std::deque<std::uint64_t> failed;
-    Time since;
+// Every batch is new, or the retry of a failed one.
+TEST_CASE("for any batches, errors and pauses, none overtakes a recent failure or waits for a forgotten one") {
+  struct Failure {
+    std::uint64_t tag;
+    Time at;
   };
-  int expiries = 0, refusals = 0;
+  int refusals = 0, overtaken = 0;
   for (std::uint32_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);
     std::mt19937 random(seed);
     Connection connection;
-    std::array<Model, 2> models;
-    for (int step = 0; step < 200; ++step) {
-      connection.now += random() % 10 == 0 ? 20s : 1s;
-      const auto index = random() % models.size();
-      const std::uint64_t tag = random() % 4;
-      const auto reply = static_cast<Reply>(random() % 3);
-      auto& [failed, since] = models[index];
-      const bool is_oldest = !failed.empty() && failed.front() == tag;
-      if (!failed.empty() && !is_oldest && connection.now - since > OrderRule::memory) failed.clear();
-      const bool is_admitted = failed.empty() || is_oldest;
-      REQUIRE(connection.exchange(tag, reply, static_cast<int>(index)) == is_admitted);
-
-      refusals += is_admitted ? 0 : 1;
-      if (is_admitted) since = connection.now;
-      if (is_admitted && reply != Reply::retriable)
-        std::erase(failed, tag);
-      else if (std::ranges::count(failed, tag) == 0)
-        failed.push_back(tag);
-      for (auto& model : models)
-        if (!model.failed.empty() && connection.now - model.since > OrderRule::memory) {
-          model.failed.clear();
-          ++expiries;
-        }
+    std::deque<Failure> failed;  // in the order in which they first came
+    for (std::uint64_t step = 0; step < 200; ++step) {
+      constexpr std::array pauses{0s, 0s, 1s, 1s, 6s, 31s};
+      const auto pause = pauses[random() % pauses.size()];
+      connection.now += pause;
+      // After its memory has ended, the rule may take a retry for a new batch, so the client gives those up.
+      const auto is_recent = [&](const Failure& one) { return connection.now - one.at <= OrderRule::short_memory; };
+      auto own = failed.empty() ? failed.end() : failed.begin() + static_cast<int>(random() % failed.size());
+      if (own == failed.end() || !is_recent(*own) || random() % 3 == 0) own = failed.insert(failed.end(), {step, {}});
+      own->at = connection.now;
+      const auto reply = static_cast<Reply>(random() % 4);
+      if (!connection.exchange(own->tag, reply)) {
+        ++refusals;
+        REQUIRE((own != failed.begin() && pause <= OrderRule::memory));
+        continue;
+      }
+      REQUIRE(std::none_of(failed.begin(), own, is_recent));
+      overtaken += own == failed.begin() ? 0 : 1;
+      failed.erase(failed.begin(), reply == Reply::stored || reply == Reply::lasting ? std::next(own) : own);
     }
   }
-  CHECK(expiries > 100);
   CHECK(refusals > 100);
+  CHECK(overtaken > 100);
 }
 
 TEST_CASE("only a copying tool's request waits for the previous one's response") {
@@ -208,26 +214,50 @@ TEST_CASE("a partition stays closed for as long as its failed batch keeps coming
   }
 }
 
-TEST_CASE("a client that retries nothing is refused for a limited time") {
+TEST_CASE("forgetting a batch that has gone to another broker lets no retry overtake an earlier one") {
   Connection connection;
   connection.exchange(0, Reply::retriable);
-  std::uint64_t tag = 1;
-  for (connection.now += 1s; !connection.exchange(tag) && tag < 100; connection.now += 1s) ++tag;
-  CHECK(tag == 31);
-  CHECK(connection.exchange(tag + 1));
-  CHECK(connection.rule.held() == 0);
+  connection.now += OrderRule::memory;
+  CHECK_FALSE(connection.exchange(5));
+  connection.now += 1ms;
+  CHECK_FALSE(connection.exchange(6));
+  CHECK(connection.exchange(5));
+  CHECK(connection.exchange(6));
+}
+
+TEST_CASE("a leader that has come back admits the first retry, but no batch that may have been in flight") {
+  Connection connection;
+  connection.exchange(0, Reply::not_leader);
+  connection.exchange(1, Reply::not_leader);
+  connection.now += OrderRule::short_memory + 1ms;
+  CHECK_FALSE(connection.exchange(5));
+  CHECK_FALSE(connection.exchange(6));
+  CHECK_FALSE(connection.exchange(6));
+  CHECK(connection.exchange(5));
+  CHECK(connection.exchange(6));
+}
+
+TEST_CASE("the connection of a client that retries nothing is closed") {
+  Connection connection;
+  connection.exchange(0, Reply::retriable);
+  std::uint64_t tag = 0;
+  while (!connection.rule.must_close() && tag < 100) {
+    connection.now += 1s;
+    CHECK_FALSE(connection.exchange(++tag));
+  }
+  CHECK(tag == 61);
 }
 
 TEST_CASE("the failed batches of a connection are limited, and an ordinary producer's never close it") {
   Connection copying;
   OrderRule ordinary;
   for (std::uint64_t tag = 0; tag <= OrderRule::failed_max; ++tag) {
-    if (copying.rule.is_overfull()) FAIL("full at " << tag);
+    if (copying.rule.must_close()) FAIL("full at " << tag);
     copying.exchange(tag, Reply::retriable);
-    ordinary.note_response(std::array{Batch{partition(0), tag}}, std::array{partition(0)}, {});
+    ordinary.note_response(std::array{Batch{partition(0), tag}}, Errors{{partition(0)}}, {});
   }
-  CHECK(copying.rule.is_overfull());
-  CHECK_FALSE(ordinary.is_overfull());
+  CHECK(copying.rule.must_close());
+  CHECK_FALSE(ordinary.must_close());
 }
 
 }  // namespace proxy::order_rule_test

@@ -621,7 +621,7 @@ TEST_CASE("a Produce request that ends early is not forwarded whole, wherever it
     const auto so_far = stopped.send(beginning);
     CHECK(so_far.status == Status::more);
     CHECK(so_far.bytes.size() <= size);
-    CHECK(stopped.requests.is_at_frame_boundary() == so_far.bytes.empty());
+    CHECK_FALSE(stopped.requests.is_at_frame_boundary());
 
     // The frame claims to be complete.
     auto claimed = Bytes(beginning.begin(), beginning.end());
@@ -691,9 +691,8 @@ TEST_CASE("after end_after_frame the frame that was begun is the last") {
     const auto undecided = std::span(frame).subspan(cut - first.undecided);
     const auto rest = connection.send(Bytes(undecided.begin(), undecided.end()) + frame);
     CHECK(rest.status == Status::ended);
-    // A Produce request begins with its first batch header.
-    const bool was_begun = cut >= frame.size() - 3 - batch({}).size() + sizeof(codec::RecordBatchHeader);
-    CHECK(first.bytes.size() + rest.bytes.size() == (was_begun ? frame.size() : 0));
+    const bool was_begun = cut > 0 && cut >= sizeof(codec::RequestHead) && cut < frame.size();
+    CHECK(first.bytes.size() + rest.bytes.size() == (was_begun || cut == frame.size() ? frame.size() : 0));
   }
 }
 
