@@ -239,6 +239,7 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
   section.read("transactions", source.transactions, [](std::string_view text) {
     return parse_choice<Transactions>(text, {{"committed", Transactions::committed}, {"refuse", Transactions::refuse}});
   });
+  if (const Entry* entry = section.find("transactions")) source.transactions_place = entry->key->place;
   section.read("batches", source.batches, [](std::string_view text) {
     return parse_choice<ListenerBatches>(text,
                                          {{"keep", ListenerBatches::keep}, {"rebuild", ListenerBatches::rebuild}});

@@ -90,7 +90,8 @@ struct Source {
   Place cluster_id_place;         // of the value, as the two below
   Place region_place;
   Place listen_place;
-  Place nodes_place;  // of the key `nodes`, or of an `advertise` with {node}
+  std::optional<Place> transactions_place;  // nothing: the key is not set
+  Place nodes_place;                        // of the key `nodes`, or of an `advertise` with {node}
 };
 
 // What one node of the cluster gets: a socket, and the address that stands in responses in place of the node's own.

@@ -227,7 +227,6 @@ preflight::Report connect_listeners(const config::Config& config) {
     report.findings.add(preflight::undecided_start(error.what()));
   }
   preflight::check_salts(config, report);
-  check_running_listeners(config, report);
   return report;
 }
 
@@ -238,8 +237,11 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   if (depth == CheckDepth::trial) try_destinations(config, format, connected);
   if (is_interrupted()) return connected;
   const auto maps_ids = [](const config::Merge& merge) { return !merge.listener; };
-  if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids))
-    connected.add(connect_proxy(config, connected.nodes));
+  if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids)) {
+    auto report = connect_proxy(config, connected.nodes);
+    check_running_listeners(config, report.has_state_topic && !config.switching, report);
+    connected.add(report);
+  }
   if (connected.exit_code != exit_failed) connected.add(connect_listeners(config));
   for (const auto& mirror : config.mirrors)
     connected.add_copy(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
@@ -318,8 +320,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
       print(fmt::format("source {}: {}region {} (0x{:08x}), listens on {}, {}", source.name,
                         source.cluster_id.empty() ? "" : "cluster " + source.cluster_id + ", ", region, region,
                         to_string(source.listen), describe_nodes(source, listeners)));
-    if (format == Format::text && connect && source.transactions == config::Transactions::refuse &&
-        !source.cluster_id.empty())
+    if (format == Format::text && connect && !source.transactions_place && !source.cluster_id.empty())
       print(fmt::format(
           "source {}: refuses a copying tool's transactional batches, unless it gets `transactions: committed`",
           source.name));

@@ -14,8 +14,8 @@ config::HostPort own_address(const config::HostPort& listen);
 
 Result<auth::HttpResponse> ask_admin(const config::Admin& admin, const char* path);
 
-// Reports the listeners that forward transactional batches now, and would refuse them after an upgrade. It finds
-// nothing if no admin endpoint responds.
-void check_running_listeners(const config::Config& config, preflight::Report& report);
+// For a deployment that `has_served`: reports the listeners whose transactional batches an upgrade would refuse, or
+// that this cannot be told.
+void check_running_listeners(const config::Config& config, bool has_served, preflight::Report& report);
 
 }  // namespace proxy

@@ -28,7 +28,7 @@ Async<> check_creation(kafka::Client& destination, const std::string& topic, con
 }
 
 Async<> check_state_topic(kafka::Client& destination, const config::StateTopic& state,
-                          const state_topic::Advice& advice, StateCreation creation, Report& report) {
+                          const state_topic::Advice& advice, StateCreation creation, ProxyReport& report) {
   using kafka::Permission;
   using state_topic::Obstacle;
   const auto location = co_await state_topic::locate(destination, state.topic);
@@ -44,6 +44,7 @@ Async<> check_state_topic(kafka::Client& destination, const config::StateTopic& 
                 {Permission::create, Permission::read, Permission::write, Permission::describe_configs}},
                topic_resource(topic), permissions);
   acls.report(destination, report);
+  report.has_state_topic = permissions.exists;
   if (creation == StateCreation::checked && location.obstacle == Obstacle::none && !permissions.exists)
     co_await check_creation(destination, topic, state, advice, report);
 }

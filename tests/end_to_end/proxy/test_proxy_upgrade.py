@@ -1,0 +1,53 @@
+"""A listener of 0.10 is upgraded by the changelog's steps."""
+
+import json
+import os
+import subprocess
+import unittest
+from unittest import mock
+
+from tests.end_to_end import kafka, released, source_topics
+from tests.end_to_end.topic_reader import read_batches
+from tests.proxy.peers import produce, wait_for_log
+from tests.support import kafka_batch, kafka_wire, ports
+from tests.support.mirrorpid import Mirrorpid, Source, program
+
+TIMEOUT = 120  # seconds
+PROBLEM = 3
+
+
+class Upgrade(unittest.TestCase):
+    def check(self, proxy):
+        """The new program's exit code, and the codes of its problems."""
+        command = [program(), "check", "--connect", "--format", "json", "--config", proxy.directory / "mirrorpid.yaml"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        return done.returncode, [problem["code"] for problem in json.loads(done.stdout)["problems"]]
+
+    def copy_transaction(self, proxy, sequence):
+        producer = {"producer_id": 5, "producer_epoch": 0, "base_sequence": sequence}
+        batch = kafka_batch.build(source_topics.records(1), attributes=kafka_batch.TRANSACTIONAL, **producer)
+        with kafka_wire.Connection(*proxy.node_address("eu", 1)) as connection:
+            response = connection.call("Produce", 9, produce(batch))
+        self.assertEqual(0, response["responses"][0]["partition_responses"][0]["error_code"])
+
+    def test_check_names_a_listener_that_forwards_transactions_and_the_new_program_joins_after_its_remedy(self):
+        hub = self.enterContext(kafka.Cluster("4.4.0"))
+        hub.create_topic("orders")
+        source = Source("eu", kafka.random_cluster_id())
+        extra = {"state": {"partitions": 1}, "admin": {"listen": f"127.0.0.1:{ports.free_ports()}"}}
+        with mock.patch.dict(os.environ, MIRRORPID=str(released.program(released.V0_10))):
+            old = self.enterContext(Mirrorpid([source], hub.bootstrap, extra))
+        self.assertEqual((0, []), self.check(old))
+        self.copy_transaction(old, 0)
+        self.assertEqual((PROBLEM, ["transactions_refused"]), self.check(old))
+
+        source.extra["transactions"] = "committed"
+        old.replace_config()
+        wait_for_log(old, "configuration taken")
+        self.assertEqual((0, []), self.check(old))
+        new = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, args=["--join"]))
+        wait_for_log(new, " serving ")
+        old.stop()
+        self.copy_transaction(new, 1)
+        first, second = read_batches(hub, "orders")[0]
+        self.assertEqual(first.producer_id, second.producer_id)
