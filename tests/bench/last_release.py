@@ -49,7 +49,8 @@ def _compare(title, shape, start):
             ratios.append(rates[relays[0][1]].bytes_per_second / rates[relays[1][1]].bytes_per_second)
         growth = [_peak_kilobytes(process) - before for (process, _), before in zip(relays, idle, strict=True)]
     spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-    print(f"| {title}{shape.name} | {statistics.median(ratios):.2f} | {spread} | {growth[0]} | {growth[1]} |", flush=True)
+    cells = [title + shape.name, f"{statistics.median(ratios):.2f}", spread, *map(str, growth)]
+    print(f"| {' | '.join(cells)} |", flush=True)
 
 
 def _start_switched(cluster, bench, shape):

@@ -8,6 +8,7 @@ from tests.support import kafka_wire
 
 MIB = 1 << 20
 IN_FLIGHT_MAX = 20
+ORDINARY_PRODUCER = 1 << 62 | 5  # whose requests do not wait for each other
 
 
 class Abandoned(SessionCase):
@@ -30,7 +31,7 @@ class Abandoned(SessionCase):
 
     def test_clients_that_leave_a_broker_that_does_not_read(self):
         fds = self.proxy.session_fds()
-        frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch(payload=bytes(MIB))))
+        frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch(ORDINARY_PRODUCER, payload=bytes(MIB))))
         for _ in range(3):
             client, upstream = self.session()
             self.fill(client, upstream, frame)

@@ -281,7 +281,7 @@ class Certificates(CommandCase):
         nodes = {"advertise": "localhost", "first_port": 21001, "count": 2}
         source = {"name": "eu", "cluster_id": CLUSTER_ID, "listen": "127.0.0.1:21000", "nodes": nodes} | keys
         destination = {"bootstrap_servers": ["127.0.0.1:9"], "tls": {"ca_file": self.authority / "ca.pem"}}
-        config = {"version": 1, "state": "off", "destination": destination, "sources": [source]}
+        config = {"version": 1, "destination": destination, "sources": [source]}
         return self.write(json.dumps(config | (top or {})))
 
     def test_a_source_s_certificate_is_not_lent_to_everybody(self):

@@ -231,7 +231,12 @@ class Splitting(RelayCase):
         client, upstream = self.session()
         for piece in pieces:
             client.send_bytes(piece)
-        return [upstream.frame() for _ in range(count)]
+        frames = []
+        for _ in range(count):
+            frames.append(upstream.frame())
+            if len(frames) < count:  # a copied batch waits for the previous one's response
+                upstream.answer(kafka_wire.parse_request(frames[-1][4:]))
+        return frames
 
     def assert_same(self, frames, sent):
         for frame, original in zip(frames, sent, strict=True):

@@ -101,10 +101,10 @@ class ClientEnds(StopCase):
 
     def test_an_end_inside_a_frame_ends_the_session(self):
         client, upstream = self.session()
-        client.send_bytes(UNACKNOWLEDGED[:80])
+        client.send_bytes(UNACKNOWLEDGED[:-5])
         upstream.read(40)
         client.end()
-        self.assertLess(len(upstream.read_to_end()), 80)
+        self.assertLess(len(upstream.read_to_end()), len(UNACKNOWLEDGED) - 40)
         self.assertEqual(client.read_to_end(), b"")
 
     def test_an_end_inside_a_request_that_the_proxy_has_answered_already(self):
@@ -252,10 +252,10 @@ class Terminated(StopCase):
     def test_a_client_inside_a_frame_may_finish_it_and_gets_its_answer(self):
         client, upstream = self.session()
         frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch()))
-        client.send_bytes(frame[:70])
+        client.send_bytes(frame[:-5])
         upstream.read(20)
         self.begin_stop()
-        client.send_bytes(frame[70:])
+        client.send_bytes(frame[-5:])
         upstream.read(len(frame) - 20)
         response = kafka_wire.response_frame("Produce", 9, 2, {})
         upstream.send_bytes(response)

@@ -5,15 +5,14 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import admin, kafka, pages, programs, source_topics
+from tests.end_to_end import admin, kafka, programs, source_topics
 from tests.end_to_end.merge import apicurio, merging, serializers
 from tests.end_to_end.merge.commands import PROBLEM
 from tests.end_to_end.merge.merge_case import raw_values, write_values
 from tests.end_to_end.merge.merging import TIMEOUT
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.topic_reader import read_batches
-from tests.support import mirrorpid, ports
-from tests.support.kafka_wire import Connection
+from tests.support import mirrorpid
 from tests.support.process import temporary_directory, wait_until
 
 CLUSTERS = {name: kafka.Cluster("4.4.0") for name in ("eu", "us", "hub")}
