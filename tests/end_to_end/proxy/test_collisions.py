@@ -184,7 +184,7 @@ class Collisions(unittest.TestCase):
             with self.assertRaises((kafka_wire.Closed, ConnectionError)):
                 connection.call("ApiVersions", 0)
             self.assertIn("batch with acks=0 lost", proxy.stop())
-            self.assertEqual([], proxy.state_list()["salts"])
+        self.assertEqual({}, self.state().salts())
 
     def test_batches_that_wait_for_salts_take_no_more_memory_than_their_request(self):
         records = salted_load.build_batch(SECOND, 1, 0, 0) * 50_000

@@ -41,7 +41,7 @@ class Doors(unittest.TestCase):
 
     def proxy(self, listener, source=None, tls=None, more_sources=()):
         """`tls`: of the way to the brokers, which then is TLS; `source`: more keys of the source."""
-        destination = {"bootstrap_servers": self.cluster.login_bootstrap(listener)}
+        destination = {"bootstrap_servers": self.cluster.login_bootstrap(listener), "cluster_id": self.cluster.cluster_id}
         if listener in secured.PROTOCOLS:
             properties = {**secured.librdkafka_properties(listener, self.authority), "sasl.mechanism": LOGIN}
             destination["client"] = properties
