@@ -17,7 +17,7 @@ from tests.proxy.identify_case import MARK, IdentifyCase
 from tests.proxy.peers import CLUSTER_ID, TIMEOUT, Client, ScriptedBroker, SessionCase, log_size, proxy_for, wait_for_log
 from tests.support import kafka_wire, ports, prometheus
 from tests.support.authority import Authority
-from tests.support.mirrorpid import Source
+from tests.support.mirrorpid import Source, program
 from tests.support.process import temporary_directory, wait_until
 
 OTHER_CLUSTER = "q1Sh-9_ISia_zwGINzRvyQ"
@@ -162,6 +162,8 @@ class Sources(ReloadCase):
         self.assertNotIn(" debug ", "\n".join(self.proxy.log().splitlines()[after:]))
 
     def test_where_descriptors_are_short_all_stays_as_it_is(self):
+        # The undefined-behaviour sanitizer needs a pipe when it first meets a type, so it meets a reload's types now.
+        subprocess.run([program(), "reload", "--process", str(self.proxy.process.pid)], check=True, timeout=TIMEOUT)
         before = self.session()
         few = self.proxy.fds() + 2
         resource.prlimit(self.proxy.process.pid, resource.RLIMIT_NOFILE, (few, few))

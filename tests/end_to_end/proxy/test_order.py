@@ -4,9 +4,11 @@ Relays stand between the proxy and the brokers, so that a test can end an error'
 
 import collections
 import itertools
+import json
 import pathlib
 import re
 import struct
+import subprocess
 import time
 import unittest
 
@@ -76,13 +78,14 @@ class FailSome:
 
     def __init__(self):
         self.numbers = itertools.count(1)
-        self.errors = [NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER] * 2
+        self.errors = itertools.cycle([NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER])
+        self.failures = 0
         self.failing = None
 
     def on_request(self, request):
         time.sleep(0.04)
         records = request.body["topic_data"][0]["partition_data"][0]["records"]
-        if not self.errors or records[:8] != bytes(8) or next(self.numbers) % 6:
+        if records[:8] != bytes(8) or next(self.numbers) % 6:
             return request.payload
         self.failing = request
         return request.payload.replace(records, struct.pack(">q", 1) + records[8:])
@@ -93,7 +96,8 @@ class FailSome:
         _, body = kafka_wire.parse_response("Produce", request.version, response)
         if result_of(body)["error_code"] != INVALID_RECORD:
             return response
-        result_of(body).update(error_code=self.errors.pop(0), record_errors=[], error_message=None)
+        self.failures += 1
+        result_of(body).update(error_code=next(self.errors), record_errors=[], error_message=None)
         return kafka_wire.response_frame("Produce", request.version, request.correlation_id, body)[4:]
 
 
@@ -118,6 +122,9 @@ class OrderCase(unittest.TestCase):
         extra = {"admin": {"listen": f"127.0.0.1:{self.admin}"}, "state": state}
         extra["destination"] = {"bootstrap_servers": HUB.relayed.bootstrap, "cluster_id": HUB.cluster_id}
         self.proxy = self.enterContext(Mirrorpid(sources, [], extra))
+
+    def deferred(self):
+        return prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"]
 
     def follow(self, script):
         BrokerRelay.script = script
@@ -176,7 +183,7 @@ class CopyingTool(OrderCase):
         errors = self.copy(self.connect(), [numbered(number, producer_id) for number in range(20)])
         self.assertEqual(list(range(20)), self.stored()[1])
         self.assertEqual([error] + [NOT_ENOUGH_REPLICAS] * (IN_FLIGHT - 1), errors)
-        self.assertEqual(IN_FLIGHT - 1, prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"])
+        self.assertEqual(IN_FLIGHT - 1, self.deferred())
 
     def test_after_an_unknown_topic(self):
         self.assert_in_order_after(UNKNOWN_TOPIC, self.create_topic)
@@ -228,9 +235,8 @@ class CopyingTool(OrderCase):
 class ReroutedProducers(OrderCase):
     """Idempotent producers whose IDs the proxy maps, so that no broker checks their sequences."""
 
-    RECORDS, PER_SECOND = 200, 50
-
-    def assert_exact(self, command):
+    def assert_exact(self, command, stop=lambda producer: None):
+        """The producer writes until its standard input ends, or until `stop`."""
         first = ports.free_ports(4)
         relays = [Unmarking(("127.0.0.1", first + index)) for index in range(4)]
         for relay in relays:
@@ -239,26 +245,29 @@ class ReroutedProducers(OrderCase):
         self.serve(Source("eu", kafka.random_cluster_id(), listen_port=first, extra={"nodes": {"map": nodes}}))
         self.create_topic()
         self.follow(script := FailSome())
-        (result,) = client_programs.run_together(command(("127.0.0.1", relays[0].port)))
+        address = ("127.0.0.1", relays[0].port)
+        producer = self.enterContext(subprocess.Popen(command(address), stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.addCleanup(producer.kill)
+        wait_until(lambda: script.failures >= 3, TIMEOUT, "each of the errors")
+        wait_until(self.deferred, TIMEOUT, "a batch behind a failed one")
+        stop(producer)
+        output, _ = producer.communicate(timeout=TIMEOUT)
+        self.assertEqual(0, producer.returncode)
         batches, numbers = self.stored()
-        self.assertEqual(self.RECORDS, result["acknowledged"])
-        self.assertEqual(list(range(self.RECORDS)), numbers)
+        self.assertEqual(list(range(json.loads(output.splitlines()[-1])["acknowledged"])), numbers)
         self.assertLess(max(batch.producer_id for batch in batches), -1)
-        self.assertLessEqual(len(script.errors), 3, "it must have met each error")
-        self.assertGreater(prometheus.scrape(self.admin)["mirrorpid_batches_deferred_total"], 0)
-
-    def arguments(self, address):
-        return [programs.endpoint(address), self.topic, str(self.RECORDS), str(self.PER_SECOND)]
 
     def test_java(self):
         classes = jvm.compile_class(HUB.version, pathlib.Path(__file__).with_name("Numbers.java"))
-        self.assert_exact(lambda to: [*jvm.command(HUB.version, classes=classes), "Numbers", *self.arguments(to)])
+        java = jvm.command(HUB.version, classes=classes)
+        self.assert_exact(lambda to: [*java, "Numbers", programs.endpoint(to), self.topic])
 
     def test_librdkafka(self):
         self.assert_exact(
-            lambda to: programs.load_command(to, self.topic, "none", self.RECORDS, 1, 1, per_second=self.PER_SECOND)
+            lambda to: programs.load_command(to, self.topic, "none", 50 * TIMEOUT, 1, 1, per_second=50),
+            subprocess.Popen.terminate,
         )
 
     def test_franz_go(self):
         program = client_programs.Go("numbers", "franz-go", "1.22.3").program()
-        self.assert_exact(lambda to: [*program, *self.arguments(to)])
+        self.assert_exact(lambda to: [*program, programs.endpoint(to), self.topic])

@@ -1,13 +1,14 @@
-// A franz-go producer with its defaults, for proxy/test_order.py: numbers BOOTSTRAP TOPIC RECORDS PER_SECOND.
-// It fails unless every record is acknowledged.
+// A franz-go producer with its defaults, for proxy/test_order.py: numbers BOOTSTRAP TOPIC.
+// It writes 50 records a second until its standard input ends, and fails unless every record is acknowledged.
 package main
 
 import (
 	"context"
 	"fmt"
+	"io"
 	"log"
 	"os"
-	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -21,13 +22,17 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	records, perSecond := must(strconv.Atoi(os.Args[3])), must(strconv.Atoi(os.Args[4]))
 	client := must(kgo.NewClient(kgo.SeedBrokers(os.Args[1]), kgo.DefaultProduceTopic(os.Args[2])))
 	defer client.Close()
-	pace := time.Tick(time.Second / time.Duration(perSecond))
-	for index := range records {
+	var hasEnded atomic.Bool
+	go func() {
+		must(io.ReadAll(os.Stdin))
+		hasEnded.Store(true)
+	}()
+	records := 0
+	for pace := time.Tick(20 * time.Millisecond); !hasEnded.Load(); records++ {
 		<-pace
-		client.Produce(context.Background(), kgo.StringRecord(fmt.Sprintf("record-%d;", index)),
+		client.Produce(context.Background(), kgo.StringRecord(fmt.Sprintf("record-%d;", records)),
 			func(record *kgo.Record, err error) { must(record, err) })
 	}
 	must(0, client.Flush(context.Background()))
