@@ -147,6 +147,7 @@ class Examples(unittest.TestCase):
         (example,) = pages.code_blocks(self.page("docs/mirror-maker.md").text, "properties")
         self.shell.write({"mm2.properties": example})
         self.run_opening("mirror-maker.md")
+        self.hub.delete_topic("__mirror_state")  # the page shows a first start, and this topic marks an upgrade
         self.write_file_of("docs/proxy.md", "proxy.yaml")
         self.run_opening("proxy.md")
 
