@@ -7,6 +7,7 @@
 //   traffic ask PORT REQUEST SECONDS N M  ... one request for each answer, with M in flight
 //   traffic hold PORT N [REQUEST]         N connections that say a first request and nothing more, until a line comes
 //
+// A sink's cluster ID is the variable CLUSTER_ID, or else `sink`.
 // The last three connect through TLS where the variable TLS is set. `push` and `ask` print the bytes that went through,
 // the bytes a second, and of the answers the median and the 99th percentile of their times in microseconds.
 
@@ -172,9 +173,11 @@ std::size_t read_frame(Connection& from, std::array<char, 12>& head, std::vector
 // A listener with `identify` begins with ApiVersions 0 and Metadata 4 of its own. The first response offers only those.
 bool answer_login(Connection& proxy, std::array<char, 12>& head, std::vector<char>& buffer) {
   std::string versions("\0\0\0\x10....\0\0\0\0\0\x01\0\x03\0\x04\0\x04", 20), metadata(26, '\0');
-  metadata.insert(18, "sink");  // the cluster ID, behind its length
-  metadata[17] = 4;
-  metadata[3] = 26;
+  const char* const named = std::getenv("CLUSTER_ID");
+  const std::string cluster_id = named ? named : "sink";
+  metadata.insert(18, cluster_id);  // behind its length
+  metadata[17] = static_cast<char>(cluster_id.size());
+  metadata[3] = static_cast<char>(metadata.size() - 4);
   std::memcpy(&versions[4], &head[8], 4);
   if (!proxy.write(versions.data(), versions.size()) || read_frame(proxy, head, buffer) == 0) return false;
   std::memcpy(&metadata[4], &head[8], 4);

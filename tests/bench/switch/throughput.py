@@ -7,6 +7,7 @@ of its bootstrap server, as in tests/bench/measure.py.
 import contextlib
 import os
 import statistics
+from unittest import mock
 
 from tests.bench import measure
 from tests.bench.switch.pauses import start_pair
@@ -68,7 +69,8 @@ def start_instance(bench: measure.Bench, cluster: SwitchCluster, shape: measure.
     with contextlib.closing(Balancer({port: [cluster.address()[1]]})):
         bench.stack.enter_context(proxy)
         wait_until(lambda: "switch: idle" in proxy.log(), 60, "the instance to read its journal")
-    bench.start("sink", port, bench.file(shape.answer))
+    with mock.patch.dict(os.environ, CLUSTER_ID=cluster.cluster_id):
+        bench.start("sink", port, bench.file(shape.answer))
     measure.wait_for_port(port)
     return proxy.process, proxy.address("eu")[1]
 
