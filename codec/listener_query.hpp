@@ -43,7 +43,7 @@ inline std::optional<std::string> source_in(std::span<std::byte> bytes) {
 }  // namespace codec::listener_query
 
 // How a client learns which IDs a listener gives to its source's producers. It is sent like the query above, and
-// changes nothing. A listener of release 0.3 responds with UNSUPPORTED_VERSION.
+// changes nothing.
 namespace codec::id_query {
 
 inline constexpr Version version = listener_query::version + 1;

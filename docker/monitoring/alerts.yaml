@@ -28,10 +28,7 @@ groups:
             message. For `state-topic`, make sure that each partition of the state topic has a leader.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidnotready
       - alert: MirrorpidConfigurationRefused
-        # The second line is for instances of 0.8, which lack the first metric.
-        expr: >-
-          (max by (job, instance) (mirrorpid_config_refused)
-          or sum by (job, instance) (increase(mirrorpid_config_reloads_total{result="refused"}[30m]))) > 0
+        expr: max by (job, instance) (mirrorpid_config_refused) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

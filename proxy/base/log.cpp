@@ -202,7 +202,7 @@ void remember(Level level, std::string_view message, const Range& fields) {
 
 template <typename Range>
 void write_fields(Level level, std::string_view message, const Range& fields) {
-  if (diversion) return diversion(level, message, fields);
+  if (diversion) return diversion(level, message, tagged(fields));
   if (level >= Level::warn) remember(level, message, fields);
   if (level < lowest_level) return;
   auto line = line_of(level, printable(message), tagged(fields));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/container_hash/hash.hpp>
 #include <iterator>
 
 namespace proxy {
@@ -25,8 +26,14 @@ std::string Finding::text() const {
   return fmt::format(fmt::runtime(type->lead), list_of(subjects)) + explanation();
 }
 
+Findings::Findings(std::vector<Finding> findings) {
+  for (auto& finding : findings) add(std::move(finding));
+}
+
 void Findings::add(Finding finding) {
-  if (std::ranges::find(all_, finding) == all_.end()) all_.push_back(std::move(finding));
+  auto hash = boost::hash_value(finding.subjects);
+  boost::hash_combine(hash, finding.message);
+  if (hashes_.insert(hash).second || std::ranges::find(all_, finding) == all_.end()) all_.push_back(std::move(finding));
 }
 
 void Findings::add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,

@@ -19,9 +19,11 @@ const char* name_of(Severity severity);
 // Each part of the program defines its types as constants, whose addresses identify them. docs/findings.md lists the
 // codes.
 struct FindingType {
-  const char* code;           // stable, for scripts. Several types can share one
-  const char* lead = "{}: ";  // puts the subjects before the message
-  const char* link = ". ";    // between the message and the remedy
+  const char* code;              // stable, for scripts. Several types can share one
+  const char* lead = "{}: ";     // puts the subjects before the message
+  const char* link = ". ";       // between the message and the remedy
+  const char* if_accepted = "";  // what it costs to go on with --accept, unless the message says that
+  bool fails_failover = false;   // a failover goes on, and then fails, because more than the latest records is missing
 };
 
 struct Finding {
@@ -33,6 +35,7 @@ struct Finding {
   std::string message;
   std::string remedy = {};
   bool is_left_out = false;  // the command goes on without the subjects
+  bool is_accepted = false;  // a problem that the operator has made a warning
 
   bool is(const FindingType& other) const { return type == &other; }
   // The message and the remedy.
@@ -47,7 +50,7 @@ struct Finding {
 class Findings {
  public:
   Findings() = default;
-  explicit Findings(std::vector<Finding> distinct) : all_(std::move(distinct)) {}
+  explicit Findings(std::vector<Finding> findings);
 
   void add(Finding finding);
   void add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,
@@ -62,6 +65,7 @@ class Findings {
 
  private:
   std::vector<Finding> all_;
+  std::set<std::size_t> hashes_;  // of all that were added, so that a new one needs no search
 };
 
 std::vector<std::string> texts_of(const std::vector<Finding>& findings);

@@ -11,6 +11,7 @@ boost::json::object finding_json(const Finding& finding) {
           {"severity", name_of(finding.severity)},
           {"subjects", std::move(subjects)},
           {"left_out", finding.is_left_out},
+          {"accepted", finding.is_accepted},
           {"message", log::printable(finding.message)},
           {"remedy", log::printable(finding.remedy)}};
 }

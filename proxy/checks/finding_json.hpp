@@ -6,7 +6,7 @@
 
 namespace proxy {
 
-// With the keys code, severity, subjects, left_out, message and remedy.
+// With the keys code, severity, subjects, left_out, accepted, message and remedy.
 boost::json::object finding_json(const Finding& finding);
 boost::json::array findings_json(const std::vector<Finding>& findings);
 

@@ -13,7 +13,7 @@ namespace found {
 inline constexpr FindingType unchecked{"unchecked"};
 inline constexpr FindingType unreachable{"unreachable", "{}: ", "; "};
 inline constexpr FindingType cannot_forward{"cannot_forward"};
-inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
+inline constexpr FindingType no_port{"no_port", "source {}: ", ": "};
 inline constexpr FindingType no_coordinator{"no_coordinator"};
 inline constexpr FindingType old_format{"old_format"};
 inline constexpr FindingType journal_damaged{"journal_damaged"};

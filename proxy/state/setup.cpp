@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "proxy/base/log.hpp"
+#include "proxy/base/number.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
 #include "proxy/state/configs.hpp"
 #include "proxy/state/refusal.hpp"
@@ -236,14 +236,12 @@ Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
   if (auto refused =
           refusal_of_policy(configs.value("cleanup.policy"), location_.name, destination_.bootstrap_servers.front()))
     return {Attempt::Kind::refused, refused->reason + " or choose another `state.topic`"};
-  const auto retention = configs.value("delete.retention.ms");
-  std::int64_t retention_ms = 0;
-  std::from_chars(retention.data(), retention.data() + retention.size(), retention_ms);
+  const auto retention_ms = number_or<std::int64_t>(configs.value("delete.retention.ms"), 0);
   // The topic's creator has stored its expiration there. A shorter one would delete salts that others still use.
   if (config_.is_assumed && retention_ms > expiration_.count())
     return {Attempt::Kind::refused, fmt::format("the state topic '{}' has delete.retention.ms={}, so its users have a "
                                                 "longer `state.producer_id_expiration`",
-                                                location_.name, retention)};
+                                                location_.name, retention_ms)};
   if (std::exchange(has_warned_, true)) return {Attempt::Kind::done, {}};
   const auto advise = [&](std::string_view name, std::string_view wanted) {
     log::warn("the state topic has a setting that should be changed", {{"topic", location_.name},

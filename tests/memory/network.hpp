@@ -45,7 +45,7 @@ class IdListener {
   // A batch with acks=all was refused, so its salt is stored soon.
   virtual void request_salt(mapping::TopicId topic, std::int32_t partition, std::int64_t id) = 0;
 
-  bool names_ids = true;  // false: it is of release 0.3
+  bool names_ids = true;  // false: as for IDs whose salts have expired
 };
 
 // Connects clients to clusters. It must outlive both, and the clock must outlive it.

@@ -101,24 +101,11 @@ tests:
     interval: 1m
     input_series:
       - {series: mirrorpid_config_refused, values: 1x60 0x10}
-      - {series: 'mirrorpid_config_reloads_total{result="refused"}', values: 1x55 2x15}
     promql_expr_test:
       - expr: count(ALERTS{alertname="MirrorpidConfigurationRefused", alertstate="firing"})
         eval_time: 50m
         exp_samples: [{labels: '{}', value: 1}]
       - {expr: 'count(ALERTS{alertname="MirrorpidConfigurationRefused"})', eval_time: 62m}
-
-  - name: a configuration that 0.8 has not taken is told for half an hour
-    interval: 1m
-    input_series:
-      - {series: 'mirrorpid_config_reloads_total{result="taken"}', values: 0+1x60}
-      - {series: 'mirrorpid_config_reloads_total{result="refused"}', values: 0x9 1x50}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="MirrorpidConfigurationRefused"})', eval_time: 9m}
-      - expr: count(ALERTS{alertname="MirrorpidConfigurationRefused", alertstate="firing"})
-        eval_time: 12m
-        exp_samples: [{labels: '{}', value: 1}]
-      - {expr: 'count(ALERTS{alertname="MirrorpidConfigurationRefused"})', eval_time: 50m}
 
   - name: a single refused batch, at which a tool stops, is told with the reason
     interval: 1m

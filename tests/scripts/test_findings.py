@@ -6,7 +6,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 PAGE = REPOSITORY / "docs/findings.md"
-CODE = re.compile(r'(?:FindingType \w+\{|Row\{Kind::\w+, +\{|Refusal \w+\{\s*\d+, )"(\w+)"')
+CODE = re.compile(r'(?:FindingType \w+\{\s*(?:\.code = )?|constexpr Kind \w+\{ *\{)"(\w+)"')
 COMMAND_OF_MIRRORS = re.compile(r'"[^"\n]*`mirrorpid (?:mirror|promote|failover)[^"\n]*"')
 HEADING = re.compile(r"### `(?P<code>\w+)`")
 # One meaning of a code: the commands that have it, its effect, and a list of causes, each with its remedy nested in it.
@@ -135,7 +135,7 @@ class Findings(unittest.TestCase):
         for command, folder in (("groups move", "groups"), ("import offsets", "import")):
             with self.subTest(command):
                 table = (REPOSITORY / "proxy/jobs/merge" / folder / "plan.hpp").read_text()
-                acceptable = set(re.findall(r'Refusal \w+\{\s*\d+, "(\w+)",\s+"[^"]', table))
+                acceptable = set(re.findall(r'\.code = "(\w+)",\s+\.if_accepted', table))
                 self.assertEqual(set(re.findall(r"\w+", table.split(" acceptable{")[1].split("}")[0])), acceptable)
                 self.assertTrue(acceptable)
                 self.assertEqual(self.accepted_by(command), acceptable)
@@ -173,6 +173,18 @@ class Findings(unittest.TestCase):
 
     def test_the_image_is_built_with_the_page_that_the_program_embeds(self) -> None:
         self.assertIn(f"!{PAGE.relative_to(REPOSITORY)}", (REPOSITORY / ".dockerignore").read_text().splitlines())
+
+    def test_no_remedy_for_a_switch_names_a_command_or_flag_that_its_file_lacks(self) -> None:
+        source = re.sub(r'"\s+"', "", (REPOSITORY / "proxy/jobs/mirror/model/remedies.hpp").read_text())
+        quoted = r'"(?:[^"\\]|\\.)*"'
+        shared = dict(re.findall(rf"constexpr auto (\w+) =\s+({quoted})", source))
+        texts = [shared.get(one, one) for one in re.findall(rf"Remedy \w+\{{\s*{quoted},\s+({quoted}|\w+)", source)]
+        self.assertEqual(len(texts), source.count("constexpr Remedy "))
+        for text in texts:
+            self.assertNotRegex(text, "mirrorpid (mirror|failover)|`(promote|failover)|prefix")
+            self.assertNotRegex(text, "--(groups|acls|quotas|exclude)")
+            if "mirrorpid promote" in text:  # which works without the file
+                self.assertIn("--from and --to", text)
 
     def test_rules_that_a_switch_shares_name_the_commands_of_a_mirror_only_through_the_remedies(self) -> None:
         folders = ("proxy/jobs/mirror/assessment", "proxy/jobs/mirror/preflight", "proxy/jobs/mirror/cutover",

@@ -91,13 +91,11 @@ void add_state(Families& families, const StateStore::Status& status) {
   auto& unserved =
       add_family(families, "state_producers_unserved_total", "How often a producer needed a salt and did not get it.",
                  prometheus::MetricType::Counter);
-  const auto add_reason = [&](mapping::Outcome outcome, std::string_view label) {
-    const auto count = status.works_by_outcome[static_cast<std::size_t>(outcome)];
-    unserved.metric.push_back(counter(number(count), {{"reason", std::string(label)}}));
-  };
-  for (auto i = static_cast<std::size_t>(mapping::Outcome::not_loaded); i < mapping::outcomes; ++i)
-    add_reason(static_cast<mapping::Outcome>(i), describe(static_cast<mapping::Outcome>(i)));
-  add_reason(mapping::Outcome::no_salt_left, "no slot was found");  // as dashboards know it here
+  for (std::size_t i = 0; i < mapping::outcomes; ++i)
+    if (const auto outcome = static_cast<mapping::Outcome>(i);
+        outcome >= mapping::Outcome::not_loaded || outcome == mapping::Outcome::no_salt_left)
+      unserved.metric.push_back(
+          counter(number(status.works_by_outcome[i]), {{"reason", std::string(describe(outcome))}}));
 }
 
 boost::json::object state_object(const StateStore& store) {
@@ -166,8 +164,6 @@ void each_reason(const Counters& counters, bool (*is_meant)(mapping::Outcome), c
   }
   for (std::size_t i = 0; i < refused_defects.size() && is_meant == mapping::is_refused; ++i)
     visit(std::string(advice_for(refused_defects[i]).reason), counters.batches_defective[i].get());
-  // This reason was released, so queries may name it. Such batches are counted as refused now.
-  if (is_meant == mapping::is_deferred) visit("no slot was found", std::uint64_t{0});
 }
 
 boost::json::object object_of(const Counters& counters, bool (*is_meant)(mapping::Outcome)) {

@@ -60,7 +60,6 @@ struct Progress {
 // On a terminal a line a topic, renewed each second; else a line of the log each ten seconds.
 class Display {
  public:
-  explicit Display(std::string name) : name_(std::move(name)) {}
   ~Display() {
     if (is_terminal_) log::show_below("");
   }
@@ -71,13 +70,12 @@ class Display {
     const auto at = Clock::now();
     if (std::exchange(is_retired_, status.is_retired) != status.is_retired && is_retired_) {
       if (is_terminal_) log::show_below("");
-      log::info("all topics are promoted: nothing is left to copy, and this mirror can be stopped",
-                {{"mirror", name_}});
+      log::info("all topics are promoted: nothing is left to copy, and this mirror can be stopped");
       log::warn(
           "if that was a failover test, the destination is no standby until you discard the test. The destination may "
           "have the last copy of some records. Only if nobody needs them, delete the topics and the test's groups "
-          "there, run `mirrorpid promote --cancel`, and keep this mirror running. See \"Failover tests\" in the manual",
-          {{"mirror", name_}});
+          "there, run `mirrorpid promote --cancel`, and keep this mirror running. See \"Failover tests\" in the "
+          "manual");
     }
     if (is_retired_) return;
     const auto now = std::chrono::system_clock::now();
@@ -99,8 +97,7 @@ class Display {
     if (at < next_line_) return;
     next_line_ = at + interval;
     const auto& speed = speeds_.at("");
-    log::info("copying", {{"mirror", name_},
-                          {"topics", std::to_string(topics.size())},
+    log::info("copying", {{"topics", std::to_string(topics.size())},
                           {"partitions", std::to_string(all.partitions)},
                           {"waiting", std::to_string(all.waiting)},
                           {"stopped", std::to_string(all.stopped)},
@@ -174,7 +171,6 @@ class Display {
     log::show_below(lines);
   }
 
-  std::string name_;
   bool is_retired_ = false;
   const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::map<std::string, CopySpeed> speeds_;
@@ -185,7 +181,7 @@ enum class RunEnd : std::uint8_t { by_itself, signal, new_credentials };
 
 RunEnd watch_run(const Runner& runner, ClientFiles& files, const sigset_t& signals,
                  const std::function<bool()>& has_failed) {
-  Display display(runner.configuration().name);
+  Display display;
   constexpr timespec tenth{0, 100'000'000};
   for (int tenths = 0; !runner.has_ended() && !has_failed(); tenths = (tenths + 1) % 10) {
     const int signal_number = sigtimedwait(&signals, nullptr, &tenth);
@@ -225,7 +221,7 @@ CopyResult run_copy(CopyCommand& command, config::Copy& copy, const std::functio
     cause = watch_run(*runner, files, signals, has_failed);
   }
   // A quota can make the stop long, and a second signal would cut it short.
-  if (cause == RunEnd::signal) log::info("stopping: waiting for writes in flight", {{"mirror", copy.name}});
+  if (cause == RunEnd::signal) log::info("stopping: waiting for writes in flight");
   sigdelset(&signals, SIGHUP);
   end_at_once_when_asked_again(signals, "writes in flight are checked at the next start",
                                cause == RunEnd::signal ? 1 : 2);
@@ -237,12 +233,11 @@ CopyResult run_copy(CopyCommand& command, config::Copy& copy, const std::functio
   const bool was_interrupted = command.is_once && status.outcome == MirrorOutcome::running;
   if (status.total.returning > 0)
     log::info("left out records that were merged into the source; see --chained",
-              {{"mirror", copy.name}, {"records", std::to_string(status.total.returning)}});
+              {{"records", std::to_string(status.total.returning)}});
   const auto* how = was_interrupted ? "ended before all was copied" : "ended";
   if (is_well && status.outcome == MirrorOutcome::copied) how = "all is copied";
   if (is_well && status.outcome == MirrorOutcome::copied_committed) how = "copied, except what the warnings name";
-  log::info(how, {{"mirror", copy.name},
-                  {"records", std::to_string(status.total.records)},
+  log::info(how, {{"records", std::to_string(status.total.records)},
                   {"stopped_partitions", std::to_string(status.stopped_partitions())},
                   {"refused_topics", std::to_string(status.refused_topics)}});
   return {is_well && !was_interrupted ? exit_done : exit_failed, status};

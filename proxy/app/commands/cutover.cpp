@@ -25,6 +25,7 @@ int run_command(const std::string& name, CutoverCommand& command,
                 const std::function<std::unique_ptr<cutover::Operation>(cutover::Context&)>& make) {
   log::configure(command.log_level, command.format == Format::json);
   signal(SIGPIPE, SIG_IGN);
+  const log::Tag tag(command.mirror.kind(), command.mirror.name);
   if (!prepare(command)) return exit_usage;
   EventLoop loop;
   cutover::Run run(loop, command.timeout, is_interrupted);
@@ -59,8 +60,7 @@ int promote(CutoverCommand command) {
 }
 
 int failover(CutoverCommand command) {
-  return run_command("failover", command,
-                     [&](cutover::Context& context) { return cutover::make_failover(context, command.is_forced); });
+  return run_command("failover", command, cutover::make_failover);
 }
 
 int release(CutoverCommand command) {

@@ -123,8 +123,6 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
         {"result", names.at(static_cast<std::size_t>(outcome))},
         {"error", value_if(!error.empty(), log::printable(error))},
         {"plan", to_json(report_.plan)},
-        {"problems", to_json(texts_of(problems))},
-        {"warnings", to_json(texts_of(warnings))},
         {"findings", findings_json(report_.findings.all())},
         {"topics", to_json(report_.topics)},
         {"active_groups", to_json(report_.active_groups)},

@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 #include <cmath>
 
+#include "proxy/app/commands/check/report.hpp"
 #include "proxy/app/commands/mirror_common.hpp"
 #include "proxy/app/commands/preflight.hpp"
 #include "proxy/app/commands/trial.hpp"
@@ -69,11 +70,6 @@ boost::json::array topics_json(const std::vector<SelectedTopic>& topics,
     const auto if_known = [&](auto value) { return estimates ? boost::json::value(value) : boost::json::value(); };
     if (estimate.markers > 0)
       findings.push_back({&preflight::found::markers, Severity::warning, {topics[i].name}, marker_limits});
-    boost::json::array warnings, problems;
-    for (const auto& finding : findings) {
-      warnings.emplace_back(log::printable(text_below(topics[i].name, finding)));
-      if (finding.severity != Severity::warning) problems.push_back(warnings.back());
-    }
     rows.push_back({{"topic", topics[i].name},
                     {"destination_topic", topics[i].destination_name},
                     {"action", if_known(action_for(topics[i]))},
@@ -85,8 +81,6 @@ boost::json::array topics_json(const std::vector<SelectedTopic>& topics,
                     {"seeding", if_known(estimate.is_seeded)},
                     {"backlog", if_known(name_of(estimate.backlog))},
                     {"holes", holes_json(estimate)},
-                    {"warnings", std::move(warnings)},
-                    {"problems", std::move(problems)},
                     {"findings", findings_json(findings)}});
   }
   return rows;
@@ -99,7 +93,7 @@ const char* method_text(const TopicEstimate& estimate) {
 }
 
 void print_text(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates,
-                const Estimate& total, bool has_markers, ExplainHint& hint) {
+                const Estimate& total) {
   for (std::size_t i = 0; i < topics.size(); ++i) {
     const auto& estimate = estimates[i];
     print(fmt::format("{}: {} at the destination, {}, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
@@ -114,11 +108,6 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
     print(
         fmt::format("  transactions leave up to {:g} holes a second (partition {}), and the mirror can fill about {:g}",
                     rounded_rate(rates.source), partition, rounded_rate(rates.destination)));
-  }
-  std::fflush(stdout);  // keeps the order where both streams go to one file
-  if (total.markers > 0 && has_markers) {
-    complain("warning: " + with_code(preflight::found::markers.code, marker_limits));
-    hint.note(preflight::found::markers.code, Severity::warning);
   }
   print("at the peak about " + disk_text(total));
   print(fmt::format("{}, {} offsets, about {:.0f} markers: {}, on brokers as fast as the benchmark's",
@@ -148,22 +137,23 @@ int dry_run(const MirrorCommand& command) {
   } catch (const std::runtime_error& error) {
     report.add(preflight::found::unchecked, Severity::failure, {}, error.what());
   }
-  ExplainHint hint;
-  hint.note(report.findings.all());
+  CheckReport found;
+  found.add(report);
+  if (command.format == Format::text && estimates && estimates->total.markers > 0 && report.marker_obstacle.empty())
+    found.sections.front().report.add(preflight::found::markers, Severity::warning, {}, marker_limits);
   if (command.format == Format::json) {
     boost::json::value all = topics_json(report.selection.topics, estimates, report);
     if (command.has_trial) all = boost::json::object{{"trial", verdict_json(verdict)}, {"topics", all}};
     print(boost::json::serialize(all));
   } else {
     print_verdict(verdict, command.destination);
-    if (estimates)
-      print_text(report.selection.topics, estimates->topics, estimates->total, report.marker_obstacle.empty(), hint);
+    if (estimates) print_text(report.selection.topics, estimates->topics, estimates->total);
   }
-  print_findings(report);
+  print_findings(found);
   if (command.mirror.groups.empty() && command.format == Format::text)
     complain("note: no consumer group offsets are synced; select groups with --groups");
-  if (command.format == Format::text) print_hint(hint);
-  return exit_code_for(report);
+  if (command.format == Format::text) print_hint(found);
+  return found.exit_code();
 }
 
 }  // namespace proxy

@@ -2,8 +2,8 @@
 
 #include <cstdio>
 
+#include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/group_move_output.hpp"
-#include "proxy/app/console/text/refusal_text.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/jobs/merge/groups/group_move.hpp"
 
@@ -41,7 +41,9 @@ int plan_and_commit(EventLoop& loop, group_move::GroupMove& move, const GroupMov
     print(refusals_text(plans, request) + (command.mode == CommitMode::dry_run
                                                ? "This was a dry run, so nothing was committed."
                                                : fmt::format("Groups moved: {} of {}.", moved, plans.size())));
-  if (is_text) std::fputs(explain_line(plans, request.accepted).c_str(), stdout);
+  ExplainHint hint;
+  for (const auto& plan : plans) hint.note(plan.judged(request.accepted).all());
+  if (is_text) std::fputs(hint.line().c_str(), stdout);
   return is_declined ? exit_failed : exit_code_of(plans, request);
 }
 

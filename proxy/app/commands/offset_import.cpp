@@ -4,8 +4,8 @@
 
 #include <cstdio>
 
+#include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/offset_import_output.hpp"
-#include "proxy/app/console/text/refusal_text.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/jobs/merge/import/offset_import.hpp"
 
@@ -24,18 +24,20 @@ int plan_and_import(EventLoop& loop, offset_import::OffsetImport& importer, cons
   const bool has_changes =
       std::ranges::any_of(plans, [&](const ImportPlan& one) { return one.may_commit(request) && one.has_changes(); });
   const bool is_declined = command.mode == CommitMode::ask && has_changes &&
-                           !confirm_commit(command, positions, objections_text(plans, request));
+                           !confirm_commit(command, positions, refusals_text(plans, request));
   if (!is_declined && command.mode != CommitMode::dry_run) loop.run(importer.commit());
 
   if (command.format == Format::json)
     print(imports_json(plans, request));
   else if (!is_declined)
-    print(objections_text(plans, request) +
+    print(refusals_text(plans, request) +
           (command.mode == CommitMode::dry_run
                ? "This was a dry run, so nothing was committed."
                : fmt::format("Merges imported: {} of {}.", std::ranges::count(plans, true, &ImportPlan::is_committed),
                              plans.size())));
-  if (command.format == Format::text) std::fputs(explain_line(plans, request.accepted).c_str(), stdout);
+  ExplainHint hint;
+  for (const auto& plan : plans) hint.note(plan.judged(request.accepted).all());
+  if (command.format == Format::text) std::fputs(hint.line().c_str(), stdout);
   return is_declined ? exit_failed : exit_code_of(plans, request);
 }
 

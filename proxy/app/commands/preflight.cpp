@@ -1,8 +1,5 @@
 #include "proxy/app/commands/preflight.hpp"
 
-#include "proxy/app/console/commands.hpp"
-#include "proxy/app/console/text/finding_text.hpp"
-#include "proxy/base/output.hpp"
 #include "proxy/kafka/clusters/cluster.hpp"
 #include "proxy/kafka/clusters/first_contact.hpp"
 #include "proxy/kafka/net/event_loop.hpp"
@@ -96,35 +93,6 @@ std::string identify_cluster(const config::Cluster& cluster, preflight::Report& 
   const auto agreed = check_cluster_ids(ids, cluster.cluster_id);
   if (!agreed) report.add(found::wrong_cluster, Severity::failure, {}, agreed.error().reason);
   return agreed ? ids.begin()->second : "";
-}
-
-std::string text_below(const std::string& topic, const Finding& finding) {
-  return finding.subjects.contains(topic) ? finding.explanation() : finding.text();
-}
-
-void print_findings(const preflight::CopyReport& report, const std::string& context) {
-  std::fflush(stdout);                                       // keeps the order where both streams go to one file
-  std::vector<std::pair<const Finding*, std::string>> rows;  // with the topic
-  for (const auto& finding : report.findings.all()) rows.emplace_back(&finding, report.topic_of(finding));
-  std::ranges::stable_sort(rows, [](const auto& a, const auto& b) {
-    return std::tie(b.first->severity, a.second) < std::tie(a.first->severity, b.second);
-  });
-  for (const auto& [finding, topic] : rows) {
-    const auto text = fmt::format("{}{}{}{}", context, topic, topic.empty() ? "" : ": ", text_below(topic, *finding));
-    complain((finding->severity == Severity::warning ? "warning: " : "error: ") + with_code(finding->type->code, text));
-  }
-  if (report.names_admin_file && report.findings.has(found::missing_acl))
-    complain("note: admin.properties stands for an administrator's client properties. A Deny ACL overrides any Allow");
-}
-
-void print_hint(const ExplainHint& hint) {
-  std::fflush(stdout);
-  std::fputs(hint.line().c_str(), stderr);
-}
-
-int exit_code_for(const preflight::Report& report) {
-  if (report.has(Severity::failure)) return exit_failed;
-  return report.has(Severity::problem) ? exit_findings : exit_done;
 }
 
 }  // namespace proxy

@@ -1,5 +1,4 @@
 #pragma once
-#include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/jobs/merge/inspect/check/check.hpp"
 #include "proxy/jobs/mirror/preflight/estimate.hpp"
 #include "proxy/jobs/mirror/preflight/preflight.hpp"
@@ -20,16 +19,6 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
                                                      kafka::Client& source, kafka::Client& destination,
                                                      preflight::MirrorReport& report, Severity on_error,
                                                      verification::Extent extent);
-
-// A finding's text for a place that names the topic already.
-std::string text_below(const std::string& topic, const Finding& finding);
-
-// Writes to standard error, the most severe first. `context` begins each message.
-void print_findings(const preflight::CopyReport& report, const std::string& context = {});
-// Ends a text report, on the stream that has its findings.
-void print_hint(const ExplainHint& hint);
-
-int exit_code_for(const preflight::Report& report);
 
 // The id that the cluster's bootstrap servers report. Empty if none responds, or if one leads to another cluster.
 std::string identify_cluster(const config::Cluster& cluster, preflight::Report& report);

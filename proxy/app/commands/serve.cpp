@@ -382,8 +382,7 @@ int serve(const std::string& config_path, bool joins) {
     const log::Tag tag(failed.kind(), failed.name);
     log::error(dynamic_cast<const config::Merge*>(&failed) != nullptr
                    ? "the merge failed, or did not stop cleanly"
-                   : "the mirror failed, or did not sync its last group offsets",
-               {{"mirror", failed.name}});
+                   : "the mirror failed, or did not sync its last group offsets");
     has_failed = true;
   }
   log::info("stopped");

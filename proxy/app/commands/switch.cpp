@@ -19,6 +19,8 @@ using MakeSwitchOperation = std::function<std::unique_ptr<cutover::Operation>(Ev
 
 int run_with_journals(const std::string& name, const CutoverCommand& command, const MakeSwitchOperation& make) {
   static_cast<void>(signal(SIGPIPE, SIG_IGN));
+  const auto& mirror = command.switch_file->switching->mirror;
+  const log::Tag tag(mirror.kind(), mirror.name);
   EventLoop loop;
   cutover::Run run(loop, command.timeout, is_interrupted);
   CutoverOutput output(name, command.format, run.report);

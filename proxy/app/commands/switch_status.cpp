@@ -60,7 +60,6 @@ void print_switch_json(const switching::Overview& view) {
                                                    {"activity", view.activity},
                                                    {"cancelled", state.attempt.cancelled},
                                                    {"replicas", std::move(instances)},
-                                                   {"problems", boost::json::value_from(texts_of(view.problems.all()))},
                                                    {"findings", findings_json(findings)}}));
 }
 

@@ -71,7 +71,6 @@ struct CutoverCommand : MirrorCommand {
   bool is_confirmed = false;  // --yes
   Part part = Part::whole;
   bool fences = true;
-  bool is_forced = false;  // `failover`: although an instance of an older release was last seen
   bool recopies = false;
   std::string diverged_file;                                     // empty: none
   std::chrono::milliseconds timeout = std::chrono::seconds(90);  // for each wait

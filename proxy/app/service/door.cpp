@@ -30,8 +30,7 @@ std::string name_for(const config::Config& config) {
   return fmt::format("@mirrorpid/{:016x}", std::hash<std::string>()(served));
 }
 
-// A joining process states its `identify` in the name of its own socket. Release 0.5 neither sends nor reads that name,
-// so it can still join and be joined.
+// A joining process states its `identify` in the name of its own socket.
 std::string identify_prefix(const config::Config& config) {
   std::string all;
   for (const auto& source : config.sources)
@@ -43,8 +42,7 @@ bool has_same_identify(int peer, const config::Config& config) {
   sockaddr_un address{};
   socklen_t size = sizeof address - 1;
   if (getpeername(peer, reinterpret_cast<sockaddr*>(&address), &size) != 0) return false;
-  const std::string_view name(&address.sun_path[1]);
-  return name.empty() || name.starts_with(identify_prefix(config));
+  return std::string_view(&address.sun_path[1]).starts_with(identify_prefix(config));
 }
 
 // The connection to one who opens `name`, or -1.

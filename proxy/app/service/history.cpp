@@ -68,12 +68,16 @@ void rearrange(std::deque<Sample>& samples, std::vector<Row> Sample::* rows, con
   }
 }
 
+bool is_merge(const Runner& copy) {
+  return dynamic_cast<const config::Merge*>(&copy.configuration()) != nullptr;
+}
+
 }  // namespace
 
 Sampled sampled(const std::deque<Totals>& totals, const Runners& mirrors) {
   Sampled names;
   for (const auto& total : totals) names.sources.push_back(total.source);
-  for (const auto& mirror : mirrors) names.mirrors.push_back(mirror.status().name);
+  for (const auto& copy : mirrors) (is_merge(copy) ? names.merges : names.mirrors).push_back(copy.status().name);
   return names;
 }
 
@@ -91,7 +95,7 @@ Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors) {
   }
   for (const auto& mirror : mirrors) {
     const auto status = mirror.status();
-    auto& row = sample.mirrors.emplace_back();
+    auto& row = (is_merge(mirror) ? sample.merges : sample.mirrors).emplace_back();
     std::chrono::milliseconds behind{0};
     for (const auto& [partition, one] : status.partitions) {
       row.lag_offsets += static_cast<std::uint64_t>(one.lag().value_or(0));
@@ -110,6 +114,7 @@ void SampleHistory::follow(Sampled names) {
   if (names == names_) return;
   rearrange(samples_, &Sample::sources, names_.sources, names.sources);
   rearrange(samples_, &Sample::mirrors, names_.mirrors, names.mirrors);
+  rearrange(samples_, &Sample::merges, names_.merges, names.merges);
   names_ = std::move(names);
 }
 
@@ -126,7 +131,8 @@ std::string SampleHistory::json() const {
       boost::json::object{{"interval_seconds", interval.count()},
                           {"times", std::move(times)},
                           {"sources", table(names_.sources, samples_, &Sample::sources, source_columns)},
-                          {"mirrors", table(names_.mirrors, samples_, &Sample::mirrors, mirror_columns)}});
+                          {"mirrors", table(names_.mirrors, samples_, &Sample::mirrors, mirror_columns)},
+                          {"merges", table(names_.merges, samples_, &Sample::merges, mirror_columns)}});
 }
 
 }  // namespace proxy

@@ -35,12 +35,12 @@ struct MirrorSample {
 struct Sample {
   std::chrono::system_clock::time_point time;
   std::vector<SourceSample> sources;
-  std::vector<MirrorSample> mirrors;
+  std::vector<MirrorSample> mirrors, merges = {};
 };
 
 // Whose numbers a sample has, in that order: a reload may change it.
 struct Sampled {
-  std::vector<std::string> sources, mirrors;
+  std::vector<std::string> sources, mirrors, merges = {};
 
   bool operator==(const Sampled&) const = default;
 };
@@ -57,8 +57,8 @@ class SampleHistory {
   // Of sources and mirrors that are gone nothing is kept; those that are new have been at 0.
   void follow(Sampled names);
   void add(Sample sample);
-  // {"interval_seconds": 10, "times": [...], "sources": [{"name": ..., "sessions": [...], ...}], "mirrors": [...]}:
-  // each list has a number a sample, the oldest first.
+  // {"interval_seconds": 10, "times": [...], "sources": [{"name": ..., "sessions": [...], ...}], "mirrors": [...],
+  // "merges": [...]}: each list has a number a sample, the oldest first.
   std::string json() const;
 
  private:

@@ -49,7 +49,10 @@ class InstanceThread::Runner final : private switching::Host {
     for (std::size_t site = 0; site < server_.upstreams.size(); ++site) sites_.push_back(connect(site));
   }
 
-  void run() { loop_.run(follow()); }
+  void run() {
+    const log::Tag tag(sites_.front().mirror.kind(), sites_.front().mirror.name);
+    loop_.run(follow());
+  }
 
  private:
   switching::Site connect(std::size_t site) {

@@ -70,9 +70,8 @@ Result<> request_reload(pid_t process) {
   const Finally clean_up([connection] { close(connection); });
   const auto address = reload_address(process);
   if (connect(connection, address.data(), address.size) != 0 || !is_connected_to(connection, process))
-    return failure(
-        "process {} takes no such request: it must be `mirrorpid serve` 0.7 or later, and have started to serve",
-        process);
+    return failure("process {} takes no such request: it must be `mirrorpid serve`, and have started to serve",
+                   process);
   if (!is_same_user(connection))
     return failure("process {} belongs to another user: run this command as that user", process);
 

@@ -260,7 +260,7 @@ void Service::replace_copies(const std::set<std::string>& gone, Runners begun) {
         copy.stop();
         const auto& config = copy.configuration();
         const log::Tag tag(config.kind(), config.name);
-        log::info(fmt::format("{} ended", config.kind()), {{"mirror", config.name}});
+        log::info(fmt::format("{} ended", config.kind()));
       });
     run_at_once(ends);
     all->clear();
@@ -297,7 +297,7 @@ void Service::follow_switch() {
                     .start()
               : Result<>();
       !started)
-    return log::error(started.error().reason, {{"mirror", wanted.back().name}});
+    return log::error(started.error().reason, {{wanted.back().kind(), wanted.back().name}});
   replace_copies(names_of(switch_mirror_), std::move(begun));
   const std::unique_lock lock(mutex_);
   switch_mirror_ = std::move(wanted);

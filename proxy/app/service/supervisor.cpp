@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <numeric>
@@ -16,6 +15,7 @@
 #include "proxy/base/descriptor_limit.hpp"
 #include "proxy/base/local_socket.hpp"
 #include "proxy/base/log.hpp"
+#include "proxy/base/number.hpp"
 
 namespace proxy {
 namespace {
@@ -27,10 +27,7 @@ std::string variable(const char* name) {
 
 // 0 where there is none.
 std::uint64_t number(const char* name) {
-  const auto text = variable(name);
-  std::uint64_t value = 0;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return value;
+  return number_or<std::uint64_t>(variable(name), 0);
 }
 
 }  // namespace

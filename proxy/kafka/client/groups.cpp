@@ -110,8 +110,7 @@ Async<Subscription> Client::subscription(Group group) {
   Subscription all;
   auto described = co_await members(group.id);
   for (auto& member : described) {
-    if (member.client_id == first_mirror_member_id || member.client_id == mirror_member_id)
-      continue;  // a mirror reads nothing through its group
+    if (member.client_id == mirror_member_id) continue;  // a mirror reads nothing through its group
     if (member.topics)
       all.topics.merge(*member.topics);
     else

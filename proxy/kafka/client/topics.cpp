@@ -1,8 +1,7 @@
 // The client's calls that describe and change topics. Changes go to the controller, which ZooKeeper clusters insist on.
 #include <fmt/format.h>
 
-#include <charconv>
-
+#include "proxy/base/number.hpp"
 #include "proxy/kafka/client/client.hpp"
 
 namespace proxy::kafka {
@@ -43,9 +42,7 @@ Async<TopicConfig> describe_once(Client& client, const std::string& name, Freshn
 // replace timestamps.
 std::uint64_t rank_of(const std::string& text) {
   if (text == "LogAppendTime") return 1;
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return static_cast<std::uint64_t>(number);
+  return static_cast<std::uint64_t>(number_or<std::int64_t>(text, 0));
 }
 
 }  // namespace

@@ -223,8 +223,8 @@ struct CommittedOffset {
 };
 using GroupOffsets = std::map<TopicPartition, CommittedOffset>;
 
-// The client id with which a mirror joins its group, and that of the releases that know no topic records.
-inline constexpr std::string_view mirror_member_id = "mirrorpid-member-2", first_mirror_member_id = "mirrorpid";
+// The client id with which a mirror joins its group.
+inline constexpr std::string_view mirror_member_id = "mirrorpid-member-2";
 
 struct GroupMember {
   std::string client_id;

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
-#include <charconv>
 #include <map>
 
 #include "config/client_file.hpp"
+#include "proxy/base/number.hpp"
 #include "proxy/kafka/clusters/auth/credential_cache.hpp"
 #include "proxy/kafka/net/stream.hpp"
 
@@ -149,9 +149,7 @@ Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge)
   const auto hash = scram::hash_of(login_.mechanism).value_or(scram::Hash::sha256);
   auto told = attributes_of(challenge);
   const auto salt = from_base64(told['s']);
-  int iterations = 0;
-  const auto& count = told['i'];
-  std::from_chars(count.data(), count.data() + count.size(), iterations);
+  const int iterations = number_or(told['i'], 0);
   if (!told['r'].starts_with(nonce_) || salt.empty() || iterations <= 0 || iterations > iterations_max)
     return Failure{"the broker's response is not valid for " + login_.mechanism};
   if (iterations < iterations_min)

@@ -19,7 +19,7 @@ using Committed = kafka::CommittedOffset;
 constexpr const char* unlimited = "9223372036854775807";
 constexpr mapping::TopicId first_id{{std::byte{1}}}, second_id{{std::byte{2}}};
 constexpr std::string_view stored_record =
-    R"({"version":1,"state":"rolling","source_cluster_id":"A","source_topic":"orders",)"
+    R"({"version":3,"state":"rolling","source_cluster_id":"A","source_topic":"orders",)"
     R"("source_topic_id":"AQAAAAAAAAAAAAAAAAAAAA","destination_topic_id":"AgAAAAAAAAAAAAAAAAAAAA","adopted":true,)"
     R"("follow_log_start":false,"initial_offsets":[0,9007199254740993],"seed_ends":[7],)"
     R"("original_configs":{"segment.ms":"1000"}})";
@@ -211,7 +211,7 @@ TEST_CASE("a checkpoint's metadata keeps its stored form") {
     CHECK_FALSE(parse_checkpoint(5, foreign));
 }
 
-TEST_CASE("a topic record of version 1 keeps its stored form") {
+TEST_CASE("a topic record keeps its stored form") {
   using enum TopicRecord::State;
   TopicRecord record{"A", "orders", first_id, second_id, rolling, true};
   record.initial_offsets = {0, 9'007'199'254'740'993};  // a double would round it
@@ -256,7 +256,7 @@ TEST_CASE("a topic record of version 1 keeps its stored form") {
 }
 
 TEST_CASE("a topic record of a later release, or a damaged one, is not understood") {
-  CHECK_FALSE(parse_with(R"("version":1)", R"("version":4)"));
+  CHECK_FALSE(parse_with(R"("version":3)", R"("version":4)"));
   CHECK_FALSE(parse_with("rolling", "unheard_of"));
   CHECK_FALSE(parse_with(R"("adopted":true,)", ""));
   CHECK_FALSE(parse_with("[7]", R"(["7"])"));

@@ -37,25 +37,11 @@ TEST_CASE("a missing offset and one ahead of the source have not arrived") {
   CHECK(has_arrived(10, 5, 5));
 }
 
-TEST_CASE("older instances are reported for every partition, also those without a report") {
-  const LastKnown known{1000, 50, {"old at host"}, 900, "denied"};
-  const auto all = parse_reports(
-      {{"t:0", partition_report({}, known)}, {"t", topic_report({}, 700, known.older_instances)}}, one_topic());
-  CHECK(all.at({"t", 0}) == known);
-  CHECK(all.at({"t", 1}) == LastKnown{700, -1, known.older_instances});
-}
-
-TEST_CASE("a report keeps its remedy apart from the problem, also if release 0.3 has stored both in one text") {
-  const LastKnown known{1000, -1, {}, 0, "offset 5 differs", {}, true, "Exclude the topic"};
-  CHECK(parse_reports({{"t:0", partition_report({}, known)}}, one_topic()).at({"t", 0}) == known);
-
-  const auto released = parse_reports(
-      {{"t:0",
-        R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":-1,"stopped":true,)"
-        R"("problem":"offset 5 differs. The destination may have the only copy of some records. To keep them"})"}},
-      one_topic());
-  CHECK(released.at({"t", 0}).problem == "offset 5 differs");
-  CHECK(released.at({"t", 0}).remedy == "The destination may have the only copy of some records. To keep them");
+TEST_CASE("a report keeps its remedy apart from the problem, and the key of a whole topic is ignored") {
+  const LastKnown known{1000, -1, 0, "offset 5 differs", {}, true, "Exclude the topic"};
+  const auto report = partition_report({}, known);
+  CHECK(parse_reports({{"t:0", report}, {"t", report}}, one_topic()) ==
+        std::map{std::pair(TopicPartition{"t", 0}, known)});
 }
 
 TEST_CASE("reports of another version or topic, and malformed ones, are skipped") {
@@ -65,15 +51,6 @@ TEST_CASE("reports of another version or topic, and malformed ones, are skipped"
   CHECK(count(R"({"version":1,"topic_id":"BAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":5})") == 0);
   CHECK(count(R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":"5"})") == 0);
   CHECK(count("[") == 0);
-}
-
-TEST_CASE("an older member counts for its own topics, and for all during a rebalance") {
-  using Topics = std::set<std::string>;
-  const std::vector<kafka::GroupMember> members{{std::string(kafka::mirror_member_id), "/a", Topics{"t"}},
-                                                {"old", "/b", Topics{"t"}},
-                                                {"old", "/c", Topics{"other"}},
-                                                {"old", "/d", std::nullopt}};
-  CHECK(older_instances(members, "t") == std::vector<std::string>{"old at b", "old at d"});
 }
 
 }  // namespace

@@ -2,8 +2,6 @@
 
 #include <fmt/ranges.h>
 
-#include <ranges>
-
 #include "config/parse.hpp"
 #include "config/patterns.hpp"
 #include "proxy/app/commands/cli/config_option.hpp"
@@ -45,16 +43,14 @@ void read_commit_options(Arguments arguments, CommitCommand& command, std::chron
     command.merges.push_back(std::get<MergeCommand>(std::move(job)));
 }
 
-std::set<Refusal> read_accepted(const Arguments& arguments, std::span<const Refusal> acceptable) {
-  std::map<std::string_view, Refusal> known;
-  for (const auto& refusal : acceptable) known.emplace(refusal.code, refusal);
-  std::set<Refusal> accepted;
+AcceptedCodes read_accepted(const Arguments& arguments, AcceptableTypes acceptable) {
+  const auto known = codes_of(acceptable);
+  AcceptedCodes accepted;
   for (const auto& value : arguments.values("--accept"))
     for (const auto& code : config::split_list(value)) {
       if (!known.contains(code))
-        throw UsageError(
-            fmt::format("--accept: '{}' is not one of {}", code, fmt::join(std::views::keys(known), ", ")));
-      accepted.insert(known.at(code));
+        throw UsageError(fmt::format("--accept: '{}' is not one of {}", code, fmt::join(known, ", ")));
+      accepted.insert(code);
     }
   return accepted;
 }

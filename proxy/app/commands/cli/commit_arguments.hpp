@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/app/commands/commit_command.hpp"
 #include "proxy/app/console/options/syntax.hpp"
-#include "proxy/jobs/merge/model/refusal.hpp"
+#include "proxy/checks/acceptance.hpp"
 
 // The options that `groups move` and `import offsets` share.
 namespace proxy::cli {
@@ -12,7 +12,6 @@ std::vector<Option> with_commit_options(std::vector<Option> own);
 // The merges are named as for `verify --merged`.
 void read_commit_options(Arguments arguments, CommitCommand& command, std::chrono::milliseconds& timeout);
 
-// The refusals whose codes --accept names.
-std::set<Refusal> read_accepted(const Arguments& arguments, std::span<const Refusal> acceptable);
+AcceptedCodes read_accepted(const Arguments& arguments, AcceptableTypes acceptable);
 
 }  // namespace proxy::cli

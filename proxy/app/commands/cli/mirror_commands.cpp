@@ -118,7 +118,6 @@ int run_promote(const Arguments& arguments) {
 int run_failover(const Arguments& arguments) {
   auto command = read_cutover(arguments, SourceServers::optional);
   refuse_switch_file(command, "switch --failover");
-  command.is_forced = arguments.has("--force");
   return failover(std::move(command));
 }
 
@@ -190,7 +189,7 @@ std::vector<Command> mirror_commands() {
        .summary = "Emergency: the source is lost; make the copies writable as they are",
        .task = Task::move,
        .usages = {"--to HOST:PORT [OPTIONS] TOPIC...", from_file},
-       .options = cutover_options({{"--force", "", "Proceed although an instance of an older release was last seen"}}),
+       .options = cutover_options({}),
        .operands = Operands::topics,
        .examples = {"failover --to b:9092 orders"},
        .run = run_failover},

@@ -47,7 +47,7 @@ std::size_t read_target(const Arguments& arguments, const config::Config& file) 
 }
 
 std::set<std::string> read_accepted(const Arguments& arguments) {
-  const auto known = switching::overridable_codes();
+  const auto known = codes_of(switching::acceptable_types());
   std::set<std::string> codes;
   const auto names_group = [](const std::string& code) {
     return code.starts_with(switching::uncommitted_group_prefix) && code != switching::uncommitted_group_prefix;
@@ -64,8 +64,6 @@ std::set<std::string> read_accepted(const Arguments& arguments) {
       throw UsageError(
           fmt::format("--accept: '{}' is not one of {}, uncommitted:GROUP", *unknown, fmt::join(known, ", ")));
   }
-  if (arguments.has("--accept-untested-logins")) codes.insert(switching::found::login_untested.code);
-  if (arguments.has("--accept-uncommitted")) codes.insert(switching::found::uncommitted.code);
   return codes;
 }
 
@@ -77,8 +75,7 @@ int run_switch_command(const Arguments& arguments) {
     throw UsageError("--failover loses the records that were not copied: add --accept-data-loss");
   if (!command.is_failover && arguments.has("--accept-data-loss"))
     throw UsageError("--accept-data-loss belongs to --failover");
-  for (const auto* name :
-       {"--replicas", "--settle", "--timeout", "--client-config", "--accept-untested-logins", "--accept-uncommitted"})
+  for (const auto* name : {"--replicas", "--settle", "--timeout", "--client-config"})
     if (command.is_failover && arguments.has(name))
       throw UsageError(fmt::format("{} has no effect with --failover", name));
 
@@ -151,8 +148,6 @@ Command switch_command() {
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},
                   {"--accept", "CODE,...",
                    "Proceed despite the refusals with these codes; repeat it with uncommitted:GROUP for single groups"},
-                  {"--accept-untested-logins", "", "Proceed although not all users have been tested"},
-                  {"--accept-uncommitted", "", "Proceed although groups read partitions without committed offsets"},
                   {"--failover", "", "Switch without the active cluster"},
                   {"--accept-data-loss", "", "Confirm that --failover loses the records that were not copied"},
                   log_level_option(),

@@ -1,8 +1,8 @@
 #include "proxy/app/console/options/syntax.hpp"
 
 #include <fmt/format.h>
-#include <strings.h>
 
+#include "config/parse.hpp"
 #include "config/spelling.hpp"
 #include "proxy/app/console/text/wrap.hpp"
 
@@ -17,14 +17,6 @@ constexpr std::pair<Task, const char*> task_headings[] = {
     {Task::move, "\nMove applications to the copy:\n"},
     {Task::inspect, "\nInspect and diagnose:\n"},
 };
-
-// An enumerator's number is part of the released syntax too.
-template <typename Enum>
-Enum choose(const Option& option, const std::string& text, const std::map<std::string, Enum>& choices) {
-  for (const auto& [name, choice] : choices)
-    if (strcasecmp(name.c_str(), text.c_str()) == 0 || text == std::to_string(static_cast<int>(choice))) return choice;
-  throw UsageError(option.names + ": '" + text + "' is not one of " + option.value);
-}
 
 // A name and its description in two columns. scripts/package/describe.py reads this layout.
 std::string help_entry(const std::string& name, const std::string& description, std::size_t indent) {
@@ -54,8 +46,11 @@ Option format_option() {
 }
 
 Format Arguments::format() const {
-  if (!has("--format")) return Format::text;
-  return choose<Format>(format_option(), value("--format"), {{"text", Format::text}, {"json", Format::json}});
+  auto format = Format::text;
+  read("--format", format, [](std::string_view text) {
+    return config::parse_choice<Format>(text, {{"text", Format::text}, {"json", Format::json}});
+  });
+  return format;
 }
 
 Option log_level_option() {
@@ -63,14 +58,12 @@ Option log_level_option() {
 }
 
 log::Level Arguments::log_level() const {
-  using log::Level;
-  if (!has("--log-level")) return Level::info;
-  return choose<Level>(log_level_option(), value("--log-level"),
-                       {{"debug", Level::debug},
-                        {"info", Level::info},
-                        {"warn", Level::warn},
-                        {"warning", Level::warn},
-                        {"error", Level::error}});
+  using enum log::Level;
+  auto level = info;
+  read("--log-level", level, [](std::string_view text) {
+    return config::parse_choice<log::Level>(text, {{"debug", debug}, {"info", info}, {"warn", warn}, {"error", error}});
+  });
+  return level;
 }
 
 std::string help_text(const Command& command, const std::string& path) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,6 +22,18 @@ std::string coded_text(const Finding& finding) {
 std::vector<std::string> coded_texts(const std::vector<Finding>& findings) {
   std::vector<std::string> texts(findings.size());
   std::ranges::transform(findings, texts.begin(), coded_text);
+  return texts;
+}
+
+std::vector<std::string> coded_summaries(const std::vector<Finding>& findings) {
+  std::vector<std::string> texts;
+  std::set<const FindingType*> seen;
+  for (auto first : findings) {
+    if (!seen.insert(first.type).second) continue;
+    if (const auto others = std::ranges::count(findings, first.type, &Finding::type) - 1; others > 0)
+      first.message += fmt::format(" (and {} more; --format json lists all)", others);
+    texts.push_back(coded_text(first));
+  }
   return texts;
 }
 

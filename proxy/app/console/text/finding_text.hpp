@@ -13,6 +13,8 @@ namespace proxy {
 std::string with_code(std::string_view code, std::string_view text);
 std::string coded_text(const Finding& finding);
 std::vector<std::string> coded_texts(const std::vector<Finding>& findings);
+// One for each type: that of its first finding, with the number of the others.
+std::vector<std::string> coded_summaries(const std::vector<Finding>& findings);
 
 // The last line of a report. It names the first of the report's most severe findings.
 class ExplainHint {

@@ -5,8 +5,8 @@
 #include <boost/json/value.hpp>
 
 #include "proxy/app/console/commands.hpp"
-#include "proxy/app/console/text/refusal_text.hpp"
-#include "proxy/checks/finding.hpp"
+#include "proxy/app/console/text/finding_text.hpp"
+#include "proxy/checks/finding_json.hpp"
 
 namespace proxy::group_move {
 namespace {
@@ -28,7 +28,8 @@ std::string offsets_text(const std::vector<GroupPlan>& plans, const Request& req
                                        one.reread == 0 ? "no record is"
                                                        : fmt::format("up to {} {}", one.reread,
                                                                      one.reread == 1 ? "record is" : "records are")));
-    for (const auto& one : plan.objections) text += line_about(plan, accepted_text(one));
+    for (const auto& one : coded_summaries(plan.judged(request.accepted).with(Severity::warning)))
+      text += line_about(plan, "warning: " + one);
     if (!plan.other_topics.empty())
       text += line_about(plan, "its offsets for these other topics do not move: " + list_of(plan.other_topics));
   }
@@ -38,8 +39,8 @@ std::string offsets_text(const std::vector<GroupPlan>& plans, const Request& req
 std::string refusals_text(const std::vector<GroupPlan>& plans, const Request& request) {
   std::string text;
   for (const auto& plan : plans) {
-    for (const auto& one : plan.objections)
-      if (!request.accepted.contains(one.first)) text += line_about(plan, refused_text(one));
+    for (const auto& one : coded_summaries(plan.judged(request.accepted).with(Severity::problem)))
+      text += line_about(plan, "refused: " + one);
     if (plan.commit == GroupPlan::Commit::failed)
       text += line_about(
           plan, "its commit has failed, so repeat the command before you start the application: " + plan.commit_error);
@@ -64,7 +65,7 @@ std::string plans_json(const std::vector<GroupPlan>& plans, const Request& reque
                        {"committed", plan.commit == GroupPlan::Commit::done},
                        {"offsets", offsets},
                        {"reread", plan.reread()}};
-    add_objections(group, plan.objections, request.accepted);
+    group["findings"] = findings_json(plan.judged(request.accepted).all());
     group["other_topics"] = json::array(plan.other_topics.begin(), plan.other_topics.end());
     if (plan.commit == GroupPlan::Commit::failed) group["error"] = plan.commit_error;
     all.push_back(std::move(group));

@@ -5,8 +5,8 @@
 #include <boost/json/serialize.hpp>
 
 #include "proxy/app/console/commands.hpp"
+#include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/presentation.hpp"
-#include "proxy/app/console/text/refusal_text.hpp"
 
 namespace proxy::offset_import {
 namespace {
@@ -56,7 +56,8 @@ std::string positions_text(const std::vector<ImportPlan>& plans, const ImportReq
     if (!plan.may_commit(request)) continue;
     text += line_of(plan, "the offsets of " + plan.origin);
     for (const auto& one : plan.partitions) text += line_of(plan, partition_text(one));
-    for (const auto& one : plan.objections) text += line_of(plan, accepted_text(one));
+    for (const auto& one : coded_summaries(plan.judged(request.accepted).with(Severity::warning)))
+      text += line_of(plan, "warning: " + one);
     for (const auto& note : notes_of(plan)) text += line_of(plan, note);
   }
   if (!text.empty())
@@ -66,11 +67,11 @@ std::string positions_text(const std::vector<ImportPlan>& plans, const ImportReq
   return text;
 }
 
-std::string objections_text(const std::vector<ImportPlan>& plans, const ImportRequest& request) {
+std::string refusals_text(const std::vector<ImportPlan>& plans, const ImportRequest& request) {
   std::string text;
   for (const auto& plan : plans) {
-    for (const auto& one : plan.objections)
-      if (!request.accepted.contains(one.first)) text += line_of(plan, refused_text(one));
+    for (const auto& one : coded_summaries(plan.judged(request.accepted).with(Severity::problem)))
+      text += line_of(plan, "refused: " + one);
     if (!plan.error.empty())
       text += line_of(plan, "the import has failed, so repeat it before you start the merge: " + plan.error);
   }
@@ -95,7 +96,7 @@ std::string imports_json(const std::vector<ImportPlan>& plans, const ImportReque
                        {"group", plan.group},
                        {"committed", plan.is_committed},
                        {"offsets", std::move(offsets)}};
-    add_objections(merge, plan.objections, request.accepted);
+    merge["findings"] = findings_json(plan.judged(request.accepted).all());
     merge["notes"] = json::array(notes.begin(), notes.end());
     if (!plan.error.empty()) merge["error"] = plan.error;
     all.push_back(std::move(merge));

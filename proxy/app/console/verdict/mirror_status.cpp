@@ -1,5 +1,7 @@
 #include <fmt/ranges.h>
 
+#include <boost/json/value_from.hpp>
+
 #include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/presentation.hpp"
 #include "proxy/app/console/verdict/job.hpp"
@@ -91,12 +93,6 @@ std::string to_text(const Facts& result, const Verdict& verdict) {
 
 // ---- JSON
 
-template <typename Strings>
-boost::json::array to_array(const Strings& strings) {
-  boost::json::array array(strings.begin(), strings.end());
-  return array;
-}
-
 boost::json::object to_json(const Facts& result, const Verdict& verdict) {
   boost::json::array topics;
   for (const auto* topic : listed_topics(result)) {
@@ -127,11 +123,16 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
                       {"report_age_seconds", seconds_json(lag.report_age_ms)},
                       {"partitions", std::move(partitions)}});
   }
-  return {{"ready", verdict.reasons.empty()},         {"source_reachable", result.has_source()},
-          {"instances", or_null(result.instances)},   {"reasons", findings_json(verdict.reasons)},
-          {"notes", findings_json(verdict.notes)},    {"topics", std::move(topics)},
-          {"groups", groups_json(result.groups)},     {"acls", to_array(result.access.acls)},
-          {"quotas", to_array(result.access.quotas)}, {"scram_users", to_array(result.access.scram_users)}};
+  return {{"ready", verdict.reasons.empty()},
+          {"source_reachable", result.has_source()},
+          {"instances", or_null(result.instances)},
+          {"reasons", findings_json(verdict.reasons)},
+          {"notes", findings_json(verdict.notes)},
+          {"topics", std::move(topics)},
+          {"groups", groups_json(result.groups)},
+          {"acls", boost::json::value_from(result.access.acls)},
+          {"quotas", boost::json::value_from(result.access.quotas)},
+          {"scram_users", boost::json::value_from(result.access.scram_users)}};
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ int worse_exit_code(int one, int other) {
 std::optional<JobReport> check_job(Question question, Job& job, const config::Copy* whole, Environment& environment,
                                    const Printer& print) {
   JobReport report{copy_of(job).kind(), copy_of(job).name};
+  const log::Tag tag(copy_of(job).kind(), report.name);
   try {
     const auto clusters = environment.connect(job);
     const auto start = [&](const auto& command) {
@@ -101,22 +102,20 @@ Report give_verdict(Question question, const cli::Arguments& arguments, const st
     if (is_text) environment.write(text);
   };
   Report report;
-  std::vector<Job> jobs;
   for (auto& job : candidates) {
     const config::Copy* whole = nullptr;
-    if (is_narrowed && !(jobs.empty() && &job == &candidates.back()))
+    if (is_narrowed && !(report.jobs.empty() && &job == &candidates.back()))
       for (const auto* copy : copies_of(*file))
         if (copy->name == copy_of(job).name) whole = copy;
     std::string held;
     const auto print_job = whole == nullptr ? print : Printer([&](const std::string& text) { held += text; });
     if (has_several)
-      print_job(fmt::format("{}{} {}\n", jobs.empty() ? "" : "\n",
+      print_job(fmt::format("{}{} {}\n", report.jobs.empty() ? "" : "\n",
                             std::holds_alternative<MirrorCommand>(job) ? "Mirror" : "Merge",
                             log::printable(copy_of(job).name)));
     const auto result = check_job(question, job, whole, environment, print_job);
     if (!result) continue;
     print(held);
-    jobs.push_back(job);
     const auto& checked = report.jobs.emplace_back(*result);
     if (checked.exit_code != exit_findings)
       write_failures(checked, has_several ? fmt::format("{} {}: ", checked.kind, checked.name) : "", environment);
@@ -132,8 +131,7 @@ Report give_verdict(Question question, const cli::Arguments& arguments, const st
   }
   if (has_several && report.exit_code != exit_done) print(summary_text(report));
   print(explain_line(report));
-  if (const auto json = is_text ? boost::json::value() : report_json(question, jobs, report); !json.is_null())
-    environment.write(boost::json::serialize(json) + "\n");
+  if (!is_text) environment.write(boost::json::serialize(report_json(question, report)) + "\n");
   return report;
 }
 

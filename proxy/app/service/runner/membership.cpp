@@ -90,8 +90,8 @@ void Membership::run() {
       const bool is_denied = message->err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED;
       if (is_denied && reason != problem())
         log::warn("the source denies Read on the group: `check --connect` prints the command that grants it",
-                  {{"mirror", config_.name}, {"group", group_}});
-      failures_.write(log::Level::debug, "the mirror's group", {{"mirror", config_.name}, {"reason", reason}});
+                  {{"group", group_}});
+      failures_.write(log::Level::debug, "the mirror's group", {{"reason", reason}});
       const std::lock_guard lock(mutex_);
       problem_ = reason;
     }
@@ -158,7 +158,7 @@ void Membership::subscribe_now() {
   const auto error =
       topics.empty() ? rd_kafka_unsubscribe(consumer_.get()) : rd_kafka_subscribe(consumer_.get(), list.get());
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
-    log::error("cannot join the mirror's group", {{"mirror", config_.name}, {"reason", rd_kafka_err2str(error)}});
+    log::error("cannot join the mirror's group", {{"reason", rd_kafka_err2str(error)}});
 }
 
 std::string Membership::problem() const {
@@ -191,11 +191,10 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
     for (const auto& partition : changed) owned_.erase(partition);
     error.reset(rd_kafka_incremental_unassign(consumer_.get(), none.get()));
   }
-  if (error)
-    log::warn("the mirror's group", {{"mirror", config_.name}, {"reason", rd_kafka_error_string(error.get())}});
+  if (error) log::warn("the mirror's group", {{"reason", rd_kafka_error_string(error.get())}});
   if (!changed.empty())
     log::info(what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS ? "partitions taken over" : "partitions handed over",
-              {{"mirror", config_.name}, {"partitions", std::to_string(changed.size())}});
+              {{"partitions", std::to_string(changed.size())}});
 }
 
 // Returns whether the group has accepted the positions within a few seconds.
@@ -266,8 +265,7 @@ void Membership::take_commits(int timeout_ms) {
       lease_.renew(committed_at_);
     } else {
       committed_.clear();
-      failures_.write(log::Level::debug, "positions were not committed",
-                      {{"mirror", config_.name}, {"reason", rd_kafka_err2str(error)}});
+      failures_.write(log::Level::debug, "positions were not committed", {{"reason", rd_kafka_err2str(error)}});
     }
   }
 }

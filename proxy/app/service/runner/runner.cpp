@@ -92,7 +92,7 @@ class Runner::Run {
       if (!instance_->finishes_as_owner()) is_closed_ = true;
       is_finished = co_await instance_->finish(outcome_);
     } else if (outcome_ == MirrorOutcome::running && !job_.unstarted_problem().empty() && !retired_) {
-      log::error(job_.unstarted_problem(), {{"mirror", config_.name}});
+      log::error(job_.unstarted_problem());
       is_finished = false;
     }
     const bool is_interrupted = runner_.is_once_ && outcome_ == MirrorOutcome::running;  // that fails anyway
@@ -107,7 +107,7 @@ class Runner::Run {
       if (!runner_.is_once_) co_return;
       outcome_ = co_await instance_->copy_once();
     } catch (const std::exception& error) {
-      log::error(error.what(), {{"mirror", config_.name}});
+      log::error(error.what());
       problem_ = error.what();
       outcome_ = MirrorOutcome::failed;
     }
@@ -121,8 +121,7 @@ class Runner::Run {
       Scheduler::Duration pause = 1s;
       const auto retry_after = [&](const std::exception& error, bool is_lasting) {
         if (runner_.is_once_ && (is_lasting || loop_.now() > deadline)) throw FatalError(error.what());
-        if (std::exchange(problem_, error.what()) != error.what())
-          log::warn("retrying: " + problem_, {{"mirror", config_.name}});
+        if (std::exchange(problem_, error.what()) != error.what()) log::warn("retrying: " + problem_);
       };
       try {
         co_await job_.connect(source_, destination_);
@@ -165,7 +164,7 @@ class Runner::Run {
                           [this] { note_failed_handover(); }});
     if (const auto started = membership_->start(job_.assignment_interval(source_.metadata())); !started)
       throw FatalError(started.error().reason);
-    log::milestone(job_.activity(), {{"mirror", config_.name}, {"group", group}});
+    log::milestone(job_.activity(), {{"group", group}});
   }
 
   void publish() {
@@ -212,8 +211,7 @@ class Runner::Run {
 
   // An instance that stops checks its commits itself.
   void note_failed_handover() const {
-    if (const auto problem = job_.handover_problem(); !problem.empty() && !is_closed_)
-      log::warn(problem, {{"mirror", config_.name}});
+    if (const auto problem = job_.handover_problem(); !problem.empty() && !is_closed_) log::warn(problem);
   }
 
   Membership::Positions checkpoints() const {

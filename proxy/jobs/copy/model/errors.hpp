@@ -26,7 +26,7 @@ struct MarkersRefused : std::runtime_error {
   using runtime_error::runtime_error;
 };
 // The replicator stops, because the destination's log is not a copy of the source's. Whoever reports that adds
-// Remedy::resolve_divergence.
+// remedies::resolve_divergence.
 struct DivergedError : std::runtime_error {
   using runtime_error::runtime_error;
 };

@@ -42,7 +42,7 @@ void ItemTasks::report(const std::string& name, Problem problem) {
     problem.text = name + ": " + problem.text;
     if (problem.text != item.problem.text)
       log_.write(problem.is_retriable ? log::Level::warn : log::Level::error,
-                 (problem.is_retriable ? "retrying: " : "") + problem.text, {{"mirror", mirror_}});
+                 (problem.is_retriable ? "retrying: " : "") + problem.text, {});
   }
   item.problem = std::move(problem);
 }

@@ -17,7 +17,7 @@ struct Problem {
 // item's last error, and logs it when it changes.
 class ItemTasks {
  public:
-  ItemTasks(Scheduler& scheduler, std::string mirror) : scheduler_(scheduler), mirror_(std::move(mirror)) {}
+  explicit ItemTasks(Scheduler& scheduler) : scheduler_(scheduler) {}
 
   // Does nothing while the item's previous run is in progress. `name` introduces its errors: "group billing".
   void start(const std::string& name, const std::function<Async<>()>& work);
@@ -42,7 +42,6 @@ class ItemTasks {
   void report(const std::string& name, Problem problem);
 
   Scheduler& scheduler_;
-  std::string mirror_;
   log::Limit log_;
   Signal finished_;
   std::map<std::string, Item> items_;

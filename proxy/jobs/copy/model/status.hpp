@@ -175,7 +175,6 @@ struct MirrorStatus {
   std::set<std::string> lacking_topics;  // the others for which the standby's topic list fails a failover
   bool is_list_outdated = false;
   std::set<std::string> stuck_backfills;  // by the names of the copies
-  std::set<std::string> older_instances;  // members of the group that run an older release
   std::optional<MappingStatus> mapping;
   std::vector<Finding> findings;  // of a merge; their subject is a topic, or they have none
   bool is_retired = false;        // every topic has been promoted

@@ -13,12 +13,11 @@ constexpr auto poll_interval = 100ms;
 
 }  // namespace
 
-CatchUp::CatchUp(Subject& subject, const Instance& instance, kafka::Client& source, std::string name)
+CatchUp::CatchUp(Subject& subject, const Instance& instance, kafka::Client& source)
     : subject_(subject),
       instance_(instance),
       source_(source),
       scheduler_(source.scheduler()),
-      name_(std::move(name)),
       advanced_at_(scheduler_.now()) {}
 
 Async<CatchUp::Result> CatchUp::run() {
@@ -29,7 +28,7 @@ Async<CatchUp::Result> CatchUp::run() {
     if (subject_.is_preparing()) advanced_at_ = scheduler_.now();
     if (scheduler_.now() - advanced_at_ > stall_max) {
       const auto cause = is_copied ? subject_.topics_problem() : last_error_;
-      log::error(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), cause), {{"mirror", name_}});
+      log::error(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), cause));
       ++result_.failed;
       break;
     }
@@ -99,7 +98,7 @@ Async<> CatchUp::wait_for(TopicPartition partition) {
       last_error_ = to_string(partition) + ": " + error.what();
     }
   }
-  if (!failure.empty()) log::error(to_string(partition) + " is not copied: " + failure, {{"mirror", name_}});
+  if (!failure.empty()) log::error(to_string(partition) + " is not copied: " + failure);
   ++result_.failed;
   failed_topics_.insert(partition.topic);
 }
@@ -111,10 +110,10 @@ Async<std::int64_t> CatchUp::find_target(TopicPartition partition) {
     const auto stable = co_await source_.offset(partition, kafka::OffsetSpec::last_stable);
     if (stable >= end) co_return stable;
     if (scheduler_.now() >= deadline) {
-      log::warn(fmt::format("{}: offsets {} to {} are left out, because an open transaction at the source begins at "
-                            "offset {}",
-                            to_string(partition), stable, end - 1, stable),
-                {{"mirror", name_}});
+      log::warn(
+          fmt::format("{}: offsets {} to {} are left out, because an open transaction at the source begins at "
+                      "offset {}",
+                      to_string(partition), stable, end - 1, stable));
       ++result_.open_transactions;
       co_return stable;
     }

@@ -48,7 +48,7 @@ class CatchUp {
     }
   };
 
-  CatchUp(Subject& subject, const Instance& instance, kafka::Client& source, std::string name);
+  CatchUp(Subject& subject, const Instance& instance, kafka::Client& source);
 
   // Gives up if nothing advances for minutes.
   Async<Result> run();
@@ -63,7 +63,6 @@ class CatchUp {
   const Instance& instance_;
   kafka::Client& source_;
   Scheduler& scheduler_;
-  std::string name_;
   std::map<std::string, Topic> topics_;
   Result result_;
   Scheduler::Time advanced_at_;

@@ -121,7 +121,6 @@ using CopiedPartitions = std::map<TopicPartition, CopiedPartition>;  // by sourc
 // What the replicators of one instance share.
 struct ReplicationContext {
   Scheduler& scheduler;
-  std::string mirror;      // its name, for the log
   mapping::Region region;  // of the source
   Semaphore& comparisons;  // bytes; limits the memory of concurrent recoveries
   // The lease's era while the instance may write. The era changes when the lease has lapsed.

@@ -43,7 +43,7 @@ void PartitionProgress::saw_source_end(std::int64_t high_watermark) {
   if (status_.lag() != 0) return seen_ends_.add(high_watermark, link_.context.scheduler.timestamp());
   if (std::exchange(next_pace_warning_, Scheduler::Time::min()) != Scheduler::Time::min())
     link_.context.log(log::Level::info, "the partition has caught up, and no longer falls behind",
-                      {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
+                      {{"partition", to_string(link_.name)}});
   // A copy that is complete now is not behind by the age of its last record when the next one arrives.
   tombstones_complete_at_ = status_.reached_timestamp = link_.context.scheduler.timestamp();
 }
@@ -97,7 +97,7 @@ void PartitionProgress::measured(const std::optional<HoleRates>& rates) {
   if (!rates->falls_behind || now < next_pace_warning_) return;
   next_pace_warning_ = now + 5min;
   link_.context.log(log::Level::warn, describe_excess(*rates) + ". " + excess_remedy(*status_.holes),
-                    {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
+                    {{"partition", to_string(link_.name)}});
 }
 
 void PartitionProgress::advanced(std::int64_t position) {
@@ -145,8 +145,7 @@ bool PartitionProgress::met_compaction_gap(std::string_view remedy) {
 
 void PartitionProgress::succeeded() {
   if (status_.state == State::stopped) return;
-  if (status_.state == State::waiting)
-    link_.context.log(log::Level::info, "going on " + to_string(link_.name), {{"mirror", link_.context.mirror}});
+  if (status_.state == State::waiting) link_.context.log(log::Level::info, "going on " + to_string(link_.name), {});
   status_.state = State::copying;
   status_.reason.clear();
   status_.is_stuck = false;
@@ -155,15 +154,14 @@ void PartitionProgress::succeeded() {
 
 void PartitionProgress::retrying(const std::string& reason) {
   link_.context.log(log::Level::debug, "recovering the position",
-                    {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}, {"reason", reason}});
+                    {{"partition", to_string(link_.name)}, {"reason", reason}});
   if (!failing_since_) failing_since_ = link_.context.scheduler.now();
   if (failing_for() >= 10s) blocked(reason);
 }
 
 void PartitionProgress::blocked(const std::string& reason) {
   if (status_.state != State::waiting)
-    link_.context.log(log::Level::warn, "waiting " + to_string(link_.name) + ": " + reason,
-                      {{"mirror", link_.context.mirror}});
+    link_.context.log(log::Level::warn, "waiting " + to_string(link_.name) + ": " + reason, {});
   status_.state = State::waiting;
   status_.reason = reason;
 }
@@ -175,8 +173,7 @@ void PartitionProgress::stuck(const std::string& reason) {
 
 void PartitionProgress::stuck(const std::string& reason, const FindingType& type) {
   if (!std::exchange(status_.is_stuck, true))
-    link_.context.log(log::Level::warn, "waiting " + to_string(link_.name) + ": " + reason,
-                      {{"mirror", link_.context.mirror}, {"code", type.code}});
+    link_.context.log(log::Level::warn, "waiting " + to_string(link_.name) + ": " + reason, {{"code", type.code}});
   status_.state = State::waiting;
   status_.reason = reason;
 }
@@ -186,8 +183,7 @@ void PartitionProgress::stopped(const std::string& reason, std::string remedy) {
   status_.state = State::stopped;
   status_.reason = reason;
   status_.remedy = std::move(remedy);
-  link_.context.log(log::Level::error, "stopped " + to_string(link_.name) + ": " + status_.explanation(),
-                    {{"mirror", link_.context.mirror}});
+  link_.context.log(log::Level::error, "stopped " + to_string(link_.name) + ": " + status_.explanation(), {});
 }
 
 void PartitionProgress::diverged(const std::string& reason, std::string remedy) {
@@ -196,9 +192,8 @@ void PartitionProgress::diverged(const std::string& reason, std::string remedy) 
 }
 
 void PartitionProgress::warn(std::string_view message, std::int64_t offsets) const {
-  link_.context.log(
-      log::Level::warn, message,
-      {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}, {"offsets", std::to_string(offsets)}});
+  link_.context.log(log::Level::warn, message,
+                    {{"partition", to_string(link_.name)}, {"offsets", std::to_string(offsets)}});
 }
 
 }  // namespace proxy

@@ -1,7 +1,6 @@
 #include "proxy/jobs/copy/records/copy_steps.hpp"
 
-#include <boost/json.hpp>
-
+#include "proxy/jobs/copy/records/json_fields.hpp"
 #include "proxy/jobs/copy/records/topic_record.hpp"
 
 namespace proxy {
@@ -9,13 +8,9 @@ namespace {
 
 constexpr std::int64_t steps_version = 1;
 
+// No position depends on the steps, so those that are not understood are left out.
 CopySteps parse_steps(const std::string& text) {
-  try {
-    const auto json = boost::json::parse(text);
-    return json.at("version") == steps_version ? steps_from_json(json.at("steps")) : CopySteps();
-  } catch (const std::exception&) {  // no position depends on it
-    return {};
-  }
+  return parse_object(text, [](const auto& json) { return steps_from_json(json.at("steps")); }).value_or(CopySteps());
 }
 
 using StepEnd = mapping::TopicId CopyStep::*;
@@ -63,7 +58,7 @@ CopySteps steps_from(const mapping::TopicId& topic, const CopySteps& steps) {
   return walk_steps(steps, topic, &CopyStep::from, &CopyStep::to, {});
 }
 
-// No topic's name has a slash, so release 0.5 never reads these keys.
+// No topic's name has a slash, so these keys differ from those of the progress reports.
 std::string steps_prefix(const mapping::TopicId& to) {
   return "/" + to.text() + "/";
 }
@@ -88,9 +83,8 @@ boost::json::array steps_to_json(const CopySteps& steps) {
 CopySteps steps_from_json(const boost::json::value& json) {
   CopySteps steps;
   for (const auto& step : json.as_array()) {
-    const auto text = [&](const char* key) { return std::string(step.at(key).as_string()); };
-    const auto from = mapping::TopicId::parse(text("from")), to = mapping::TopicId::parse(text("to"));
-    if (from && to) steps.insert({*from, *to, text("source_id"), text("group")});
+    const auto from = mapping::TopicId::parse(field(step, "from")), to = mapping::TopicId::parse(field(step, "to"));
+    if (from && to) steps.insert({*from, *to, field(step, "source_id"), field(step, "group")});
   }
   return steps;
 }

@@ -62,10 +62,8 @@ std::vector<std::byte> encode_entries(std::span<const codec::Record> records, co
   return writer.finish(options);
 }
 
-InternalTopic::InternalTopic(kafka::Client& client, std::string mirror, std::string name, kafka::Configs configs,
-                             std::string consequence)
+InternalTopic::InternalTopic(kafka::Client& client, std::string name, kafka::Configs configs, std::string consequence)
     : client_(client),
-      mirror_(std::move(mirror)),
       partition_{std::move(name), 0},
       configs_(std::move(configs)),
       consequence_(std::move(consequence)),
@@ -80,8 +78,7 @@ Async<bool> InternalTopic::unless_refused(Async<bool> operation) {
     if (error.is_retriable() || error.code() == kafka::Code::offset_out_of_range) throw;
     if (std::exchange(refusal_, error.what()) != error.what())
       log::warn(fmt::format("topic {} is unavailable, so {}. It needs Create, Read and Write. {}", partition_.topic,
-                            consequence_, refusal_),
-                {{"mirror", mirror_}});
+                            consequence_, refusal_));
     co_return false;
   }
 }
@@ -221,9 +218,8 @@ Async<bool> InternalTopic::produce_at(std::int64_t end, std::span<const codec::R
   co_return true;
 }
 
-InternalTopic records_topic(kafka::Client& client, std::string mirror) {
+InternalTopic records_topic(kafka::Client& client) {
   return {client,
-          std::move(mirror),
           records_topic_name,
           {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
           "topics cannot be promoted, a source topic that is recreated while no mirror runs may go unnoticed, and "
@@ -231,28 +227,25 @@ InternalTopic records_topic(kafka::Client& client, std::string mirror) {
 }
 
 // Readers read the whole topic while an operator waits, so its segments are small and its size is limited.
-InternalTopic report_topic(kafka::Client& client, std::string mirror) {
+InternalTopic report_topic(kafka::Client& client) {
   return {client,
-          std::move(mirror),
           "__mirrorpid_progress",
           {{"cleanup.policy", "compact,delete"},
            {"retention.ms", std::to_string(retention.count())},
            {"retention.bytes", std::to_string(32 << 20)},
            {"segment.bytes", std::to_string(1 << 20)}},
-          "`status` and `failover` cannot report the last known lag or older instances when the source is down"};
+          "`status` and `failover` cannot report the last known lag when the source is down"};
 }
 
-InternalTopic journal_topic(kafka::Client& client, std::string mirror) {
+InternalTopic journal_topic(kafka::Client& client) {
   return {client,
-          std::move(mirror),
           "__mirrorpid_group_offsets",
           {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(retention.count())}},
           "a group that is reset at the source while no mirror runs is not reset at the destination"};
 }
 
-InternalTopic ledger_topic(kafka::Client& client, std::string mirror) {
+InternalTopic ledger_topic(kafka::Client& client) {
   return {client,
-          std::move(mirror),
           ledger_topic_name,
           {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
           "ACLs and quotas cannot be synced"};

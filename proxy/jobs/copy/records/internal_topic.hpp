@@ -25,9 +25,8 @@ class InternalTopic {
     std::vector<std::string> ordered_keys = {};
   };
 
-  // `mirror` and `consequence` are for the warning.
-  InternalTopic(kafka::Client& client, std::string mirror, std::string name, kafka::Configs configs,
-                std::string consequence);
+  // `consequence` is for the warning.
+  InternalTopic(kafka::Client& client, std::string name, kafka::Configs configs, std::string consequence);
 
   // Reads up to the high watermark. A topic that does not exist is empty.
   Async<bool> update(Table& table);
@@ -55,7 +54,6 @@ class InternalTopic {
   Async<bool> unless_refused(Async<bool> operation);
 
   kafka::Client& client_;
-  std::string mirror_;
   kafka::TopicPartition partition_;
   kafka::Configs configs_;
   std::string consequence_;
@@ -72,9 +70,9 @@ inline constexpr const char* positions_topic_name = "__mirrorpid_merges";
 // The mirror's own topics at the destination; docs/internals/formats.md describes them.
 inline constexpr const char* records_topic_name = "__mirrorpid_topics";
 inline constexpr const char* ledger_topic_name = "__mirrorpid_access";
-InternalTopic records_topic(kafka::Client& client, std::string mirror);
-InternalTopic report_topic(kafka::Client& client, std::string mirror);
-InternalTopic journal_topic(kafka::Client& client, std::string mirror);
-InternalTopic ledger_topic(kafka::Client& client, std::string mirror);
+InternalTopic records_topic(kafka::Client& client);
+InternalTopic report_topic(kafka::Client& client);
+InternalTopic journal_topic(kafka::Client& client);
+InternalTopic ledger_topic(kafka::Client& client);
 
 }  // namespace proxy

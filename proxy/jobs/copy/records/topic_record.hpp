@@ -92,7 +92,6 @@ struct TopicRecord {
   std::int64_t generation = 0;            // how often the direction has been reversed
   std::int16_t replication_factor = -1;   // while recopying
 
-  // Release 0.2 rewrites a record whose `original_configs` differ from its own, so these settings have their own key.
   kafka::Configs source_configs = {};                           // retention and min.insync.replicas
   std::optional<std::vector<std::int64_t>> retained_from = {};  // see RetentionRules
   std::chrono::milliseconds log_start_delay = {};               // the last explicit setting

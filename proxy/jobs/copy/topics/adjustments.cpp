@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include <charconv>
+#include "proxy/base/number.hpp"
 
 namespace proxy {
 
@@ -35,11 +35,8 @@ std::vector<std::int64_t> candidates_for(const std::string& key, std::int64_t va
   if (value < 0) return {};  // it means "unlimited"
   std::set<std::int64_t> numbers{number_of(stock_config(), key, -1)};
   for (auto at = refusal.find_first_of(digits); at != std::string_view::npos && numbers.size() < numbers_max;
-       at = refusal.find_first_of(digits, refusal.find_first_not_of(digits, at))) {
-    std::int64_t number = -1;
-    std::from_chars(refusal.data() + at, refusal.data() + refusal.size(), number);
-    numbers.insert(number);
-  }
+       at = refusal.find_first_of(digits, refusal.find_first_not_of(digits, at)))
+    numbers.insert(number_or<std::int64_t>(refusal.substr(at), -1));
   std::vector<std::int64_t> candidates;
   std::ranges::copy_if(numbers, std::back_inserter(candidates), [&](std::int64_t number) {
     return number >= 0 && (protects_records(key) ? number > value : number != value);

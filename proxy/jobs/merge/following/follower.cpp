@@ -89,7 +89,7 @@ void Follower::publish() {
   for (const auto& finding : report.findings)
     if (!logged.contains(kind_of(finding)))
       log_.write(finding.severity == Severity::problem ? log::Level::error : log::Level::warn, finding.text(),
-                 {{"mirror", clusters_.config.name}, {"code", finding.type->code}});
+                 {{"code", finding.type->code}});
   report_ = std::move(report);
 }
 

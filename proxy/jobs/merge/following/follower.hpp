@@ -14,7 +14,7 @@ struct NextCommits {
 class Follower {
  public:
   Follower(MergeClusters& clusters, const MergedTopics& topics)
-      : clusters_(clusters), topics_(topics), watch_(clusters), commits_(clusters.scheduler, clusters.config.name) {}
+      : clusters_(clusters), topics_(topics), watch_(clusters), commits_(clusters.scheduler) {}
 
   const GroupReport& report() const { return report_; }
 

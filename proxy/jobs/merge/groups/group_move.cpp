@@ -36,8 +36,8 @@ void refuse_unsearched(const MoveSearch& search, std::vector<MovingGroup>& group
   for (auto& group : groups) {
     for (const auto& input : group.inputs)
       if (const auto& topic = input.partition.to.topic; !search.hub_topic(topic).failure.empty())
-        group.plan.object(refused::not_checked, fmt::format("topic {}: {}", topic, search.hub_topic(topic).failure));
-    if (group.plan.objections.contains(refused::not_checked)) group.inputs.clear();
+        group.plan.refuse(refused::not_checked, fmt::format("topic {}: {}", topic, search.hub_topic(topic).failure));
+    if (group.plan.findings.has(refused::not_checked)) group.inputs.clear();
   }
 }
 
@@ -54,7 +54,7 @@ Async<> GroupMove::plan() {
     co_await planning;
   } catch (const std::runtime_error& error) {
     if (groups_.empty()) throw;
-    for (auto& group : groups_) group.plan.object(refused::not_checked, error.what());
+    for (auto& group : groups_) group.plan.refuse(refused::not_checked, error.what());
   }
 }
 
@@ -127,7 +127,7 @@ Async<> GroupMove::read_groups() {
   for (auto& group : groups_) pending.push_back(read_group(group));
   for (auto& one : pending) co_await one;
   std::erase_if(groups_, [&](const MovingGroup& one) {
-    return one.plan.objections.contains(refused::no_offsets) && !named.contains(one.plan.group);
+    return one.plan.findings.has(refused::no_offsets) && !named.contains(one.plan.group);
   });
 }
 
@@ -151,20 +151,20 @@ Async<> GroupMove::read_group(MovingGroup& group) {
     }
     std::erase_if(plan.other_topics, [&](const std::string& topic) { return moved.contains(topic); });
     if (moved.empty())
-      plan.object(refused::no_offsets,
+      plan.refuse(refused::no_offsets,
                   fmt::format("no application's group of this name has offsets for the merged topics at {}",
                               is_back() ? "the destination" : "a source"));
     else
       check_activity(group, group.states);
   } catch (const std::runtime_error& error) {
-    plan.object(refused::not_checked, error.what());
+    plan.refuse(refused::not_checked, error.what());
   }
 }
 
 void GroupMove::check_activity(MovingGroup& group, const GroupStates& now) const {
-  const auto check = [&](Refusal refusal, const std::string& activity, const std::string& place) {
+  const auto check = [&](const FindingType& refusal, const std::string& activity, const std::string& place) {
     if (!activity.empty())
-      group.plan.object(
+      group.plan.refuse(
           refusal,
           fmt::format(
               "{} at {}. Stop the application there; a member that was killed stays until its session times out",
@@ -187,7 +187,7 @@ void GroupMove::find_inputs(MovingGroup& group) const {
     const auto& source = sources_[index];
     for (const auto& topic : topics_read(group.states, index)) {
       if (source.failures.contains(topic))
-        group.plan.object(refused::not_checked,
+        group.plan.refuse(refused::not_checked,
                           fmt::format("{}: {}", source.place_of(topic), source.failures.at(topic)));
       else
         for (const auto& partition : source.partitions.at(topic))
@@ -196,10 +196,10 @@ void GroupMove::find_inputs(MovingGroup& group) const {
   }
   for (const auto& input : group.inputs)
     if (input.committed > input.partition.end)
-      group.plan.object(refused::not_checked,
+      group.plan.refuse(refused::not_checked,
                         fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset there",
                                     input.offset(), input.name(), input.partition.end));
-  if (group.plan.objections.contains(refused::not_checked)) group.inputs.clear();
+  if (group.plan.findings.has(refused::not_checked)) group.inputs.clear();
 }
 
 // Records that a group has read, and that are merged after the move, would be read again.

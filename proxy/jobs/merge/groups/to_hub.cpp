@@ -23,23 +23,23 @@ std::int64_t end_of_read(const Input& input, const Copies& read) {
 void check_records(const Input& input, const inspect::PartitionVerdict& verdict, GroupPlan& plan) {
   const auto offset = input.offset();
   if (may_have_deleted(input.partition, offset, verdict.from))
-    plan.object(refused::records_missing,
+    plan.refuse(refused::records_missing,
                 fmt::format("the group is at offset {} of {}, whose log now begins at {}. The destination may still "
                             "have those records, from offset {} of {} on",
                             offset, input.name(), verdict.from, mark_before(input).value_or(Mark()).offset,
                             to_string(input.partition.to)));
   if (offset <= verdict.counts.last_missing)
-    plan.object(refused::records_missing,
+    plan.refuse(refused::records_missing,
                 fmt::format("{} lacks unread records of {}. Let the group read past offset {} at the source",
                             to_string(input.partition.to), input.name(), verdict.counts.last_missing));
   if (offset <= verdict.last_left_out)
-    plan.object(
+    plan.refuse(
         refused::records_missing,
         fmt::format("`chained` leaves out unread records of {}. Let the group read past offset {} at the source",
                     input.name(), verdict.last_left_out));
   if (!input.is_merge_behind()) return;
   const auto position = input.partition.position();
-  plan.object(
+  plan.refuse(
       refused::merge_behind,
       fmt::format("the group is at offset {} of {}, and the merge {}. Let the merge catch up", offset, input.name(),
                   position ? fmt::format("at {}", *position)
@@ -118,7 +118,7 @@ void plan_hub_offsets(MoveSearch& search, const CopiesByPartition& copies, const
     // A group cannot follow from before other writers' records.
     if ((stamp ? offset != best.offset() : !best.is_equivalent(offset)) ||
         offset < search.hub_partition(partition).log_start) {
-      group.plan.object(refused::has_offsets,
+      group.plan.refuse(refused::has_offsets,
                         fmt::format("it already has offset {} in {} at the destination, instead of {}. {}", offset,
                                     to_string(partition), best.offset(),
                                     offset > best.offset()
@@ -144,7 +144,7 @@ Async<> check_other_sources(const std::vector<Source>& sources, std::vector<Movi
     for (const auto& input : group.inputs) readers[input.partition.to.topic].insert(&group);
   for (const auto& [topic, some] : readers)
     for (const auto& reason : unnamed_sources(sources, topic))
-      for (auto* group : some) group->plan.object(refused::other_sources, reason);
+      for (auto* group : some) group->plan.refuse(refused::other_sources, reason);
   for (std::size_t index = 0; index < sources.size(); ++index)
     for (const auto& topic : sources[index].selection.topics) {
       const auto target = sources[index].clusters->destination_of(topic.name);
@@ -157,7 +157,7 @@ Async<> check_other_sources(const std::vector<Source>& sources, std::vector<Movi
           "{} also gets the records of {}, where the group has no offsets. To give it those records too, use "
           "kafka-consumer-groups.sh there with --reset-offsets --to-earliest",
           target, sources[index].place_of(topic.name));
-      for (auto* group : strangers) group->plan.object(refused::other_sources, reason);
+      for (auto* group : strangers) group->plan.refuse(refused::other_sources, reason);
     }
 }
 

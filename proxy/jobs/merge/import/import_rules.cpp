@@ -19,17 +19,17 @@ std::optional<std::int64_t> choose_offset(const inspect::SurveyedPartition& part
   }
   const auto offset = *offsets.begin();
   if (offsets.size() > 1)
-    plan.object(refused::several_connectors,
+    plan.refuse(refused::several_connectors,
                 fmt::format("connectors differ about {}: {}. Choose the one that has run last with --connector", name,
                             fmt::join(choices, ", ")));
   else if (offset < 0)
-    plan.object(
+    plan.refuse(
         refused::bad_offset,
         fmt::format("the stored value for {} is not like {{\"offset\":1910}}. Correct it, or leave the topic out "
                     "with --exclude",
                     name));
   else if (offset > partition.end)
-    plan.object(refused::bad_offset,
+    plan.refuse(refused::bad_offset,
                 fmt::format("the copier is at offset {} of {}, which ends at {}. So the offsets are another cluster's, "
                             "or the topic was recreated or truncated. Name the right copier, or leave the topic out "
                             "with --exclude",
@@ -61,22 +61,22 @@ void plan_partition(const MergeRoute& route, const inspect::SurveyedPartition& p
 
   // An operator's commit would override the stops of the merge that these two cases cause.
   if (choice.departure || (choice.contradicted && !choice.position))
-    plan.object(refused::not_checked,
+    plan.refuse(refused::not_checked,
                 fmt::format("{} cannot be merged from this source as it is. `mirrorpid status` says why",
                             partition.from.topic));
   if (choice.outdated)
-    plan.object(refused::recreated,
+    plan.refuse(refused::recreated,
                 fmt::format("{} or its destination topic was recreated since the merge last ran. Unless the copier has "
                             "copied the new topic, leave it out with --exclude",
                             partition.from.topic));
   else if (facts.is_newer && partition.log_start < *result.copier_offset)
-    plan.object(refused::recreated,
+    plan.refuse(refused::recreated,
                 fmt::format("the copier has stored its offset of {} before that partition's oldest record was written. "
                             "Unless its producers' clocks are ahead, the topic was recreated since, so leave it out "
                             "with --exclude",
                             to_string(partition.from)));
   if (!facts.has_copies && *result.copier_offset > 0)
-    plan.object(refused::no_copies,
+    plan.refuse(refused::no_copies,
                 fmt::format("the destination has never had a record in {}, so the copier has written {} elsewhere. "
                             "Correct {}, or leave the topic out with --exclude",
                             partition.to.topic, partition.from.topic, route.clusters.setting("into")));
@@ -85,7 +85,7 @@ void plan_partition(const MergeRoute& route, const inspect::SurveyedPartition& p
   result.deleted = *result.position - *result.copier_offset;
   // A copier's offset stays before the marker of the last transaction.
   if (result.deleted > 1)
-    plan.object(
+    plan.refuse(
         refused::records_deleted,
         fmt::format("the source has deleted the offsets {} to {} of {}, which the copier had not passed. Their "
                     "records are lost, unless they were aborted or the copier was killed after it had copied them",

@@ -35,7 +35,7 @@ Async<CopierOffsets> read_group_offsets(kafka::Client& source, std::string group
   const auto types = co_await group_move::list_group_types(source);
   const auto state = co_await group_move::read_group_state(source, types, group);
   if (state.members > 0 || state.has_pending_offsets)
-    plan.object(refused::members,
+    plan.refuse(refused::members,
                 fmt::format("the group {} has {}. Stop the copier; a member that was killed stays until its session "
                             "times out",
                             group, state.members > 0 ? "members" : "offsets in an open transaction"));
@@ -43,7 +43,7 @@ Async<CopierOffsets> read_group_offsets(kafka::Client& source, std::string group
   for (const auto& [partition, offset] : state.offsets)
     if (offset >= 0) offsets[partition][group] = {offset};
   if (offsets.empty())
-    plan.object(refused::no_offsets, fmt::format("the group {} has no offsets at the source. Check its name", group));
+    plan.refuse(refused::no_offsets, fmt::format("the group {} has no offsets at the source. Check its name", group));
   co_return offsets;
 }
 
@@ -101,11 +101,11 @@ Async<std::set<TopicPartition>> newer_than_offsets(kafka::Client& source,
 Async<> require_stopped_merge(MergeClusters& clusters, ImportPlan& plan) {
   const auto foreign = co_await judge_group(clusters);
   if (foreign && foreign->severity == Severity::problem)
-    co_return plan.object(refused::members, foreign->explanation());
+    co_return plan.refuse(refused::members, foreign->explanation());
   const auto types = co_await group_move::list_group_types(clusters.source);
   const auto state = co_await group_move::read_group_state(clusters.source, types, clusters.group);
   if (state.members > 0)
-    plan.object(refused::members,
+    plan.refuse(refused::members,
                 fmt::format("the merge is running, or another merge with its group {}. Stop all their instances; one "
                             "that was killed stays in the group until its session times out",
                             clusters.group));
@@ -121,7 +121,7 @@ Async<> plan_partitions(MergeClusters& clusters, const CopierOffsets& offsets, I
 
   inspect::TopicList list;
   auto partitions = co_await survey(clusters, selection, list, inspect::NewTopics::as_they_are);
-  for (const auto& failure : list.findings.all()) plan.object(refused::not_checked, failure.text());
+  for (const auto& failure : list.findings.all()) plan.refuse(refused::not_checked, failure.text());
   std::set<std::string> destinations;
   for (const auto& partition : partitions) destinations.insert(partition.to.topic);
   const auto written = co_await written_topics(clusters.destination, std::move(destinations));
@@ -166,7 +166,7 @@ Async<CopierOffsets> OffsetImport::read_connect_offsets(MergeClusters& clusters,
   plan.origin = fmt::format("alias {} in topic {}", alias, name);
   const auto& destination = clusters.destination.metadata();
   if (!destination.topics.contains(name) || destination.topics.at(name).partitions() == 0) {
-    plan.object(refused::no_offsets, missing_topic(destination, name));
+    plan.refuse(refused::no_offsets, missing_topic(destination, name));
     co_return CopierOffsets();
   }
   auto& topic = offsets_topics_[name];
@@ -178,7 +178,7 @@ Async<CopierOffsets> OffsetImport::read_connect_offsets(MergeClusters& clusters,
   auto offsets = topic.offsets().of(alias, request_.connector);
   if (!offsets.empty()) co_return offsets;
   const auto origins = topic.offsets().origins();
-  plan.object(refused::no_offsets,
+  plan.refuse(refused::no_offsets,
               fmt::format("topic {} has no offset for the alias '{}'{}. {}", name, alias,
                           request_.connector.empty() ? "" : " and the connector " + request_.connector,
                           origins.empty() ? "It has none of MirrorMaker 2 at all. Check --offsets-topic, and stop "
@@ -206,7 +206,7 @@ Async<ImportPlan> OffsetImport::plan_merge(const group_move::NamedMerge& merge) 
     if (!offsets.empty()) co_await plan_partitions(*clusters, offsets, plan);
   } catch (const std::runtime_error& error) {
     if (clusters)
-      plan.object(refused::not_checked, error.what());
+      plan.refuse(refused::not_checked, error.what());
     else
       plan.error = error.what();
   }
@@ -227,7 +227,7 @@ Async<> OffsetImport::commit() {
     if (!plan.may_commit(request_)) continue;
     auto again = co_await plan_merge(merges_[index]);
     if (again.may_commit(request_) && !std::ranges::equal(plan.partitions, again.partitions, is_same_import))
-      again.object(refused::changed,
+      again.refuse(refused::changed,
                    "the copier's offsets, the merge's positions or the topics have changed during this command. Make "
                    "sure that the copier and the merge have stopped, and repeat the command");
     if (!again.may_commit(request_)) {

@@ -2,24 +2,28 @@
 #include <algorithm>
 #include <array>
 
-#include "proxy/jobs/merge/model/refusal.hpp"
+#include "proxy/checks/acceptance.hpp"
 #include "proxy/kafka/client/types.hpp"
 
 // What `import offsets` is asked, and what it makes of each merge. The *copier* is the tool that the merge replaces.
 namespace proxy::offset_import {
 
 namespace refused {
-inline constexpr Refusal not_checked{0, "not_checked"};
-inline constexpr Refusal no_offsets{1, "no_offsets"};
-inline constexpr Refusal several_connectors{2, "several_connectors"};
-inline constexpr Refusal bad_offset{
-    3, "bad_offset", "those partitions get no position, and records are lost if the other offsets are wrong too"};
-inline constexpr Refusal members{4, "members"};
-inline constexpr Refusal changed{5, "changed"};
-inline constexpr Refusal no_copies{6, "no_copies", "that topic never gets the records before the copier's offsets"};
-inline constexpr Refusal recreated{7, "recreated", "records are lost if the offsets belong to the former topic"};
-inline constexpr Refusal records_deleted{8, "records_deleted", "the merge begins after them, and reports no loss"};
-inline constexpr std::array acceptable{bad_offset, no_copies, recreated, records_deleted};
+inline constexpr FindingType not_checked{"not_checked"};
+inline constexpr FindingType no_offsets{"no_offsets"};
+inline constexpr FindingType several_connectors{"several_connectors"};
+inline constexpr FindingType bad_offset{
+    .code = "bad_offset",
+    .if_accepted = "those partitions get no position, and records are lost if the other offsets are wrong too"};
+inline constexpr FindingType members{"members"};
+inline constexpr FindingType changed{"changed"};
+inline constexpr FindingType no_copies{.code = "no_copies",
+                                       .if_accepted = "that topic never gets the records before the copier's offsets"};
+inline constexpr FindingType recreated{.code = "recreated",
+                                       .if_accepted = "records are lost if the offsets belong to the former topic"};
+inline constexpr FindingType records_deleted{.code = "records_deleted",
+                                             .if_accepted = "the merge begins after them, and reports no loss"};
+inline constexpr std::array acceptable{&bad_offset, &no_copies, &recreated, &records_deleted};
 }  // namespace refused
 
 struct ImportRequest {
@@ -27,7 +31,7 @@ struct ImportRequest {
   std::string offsets_topic = {};         // at the destination; empty: that of a dedicated MirrorMaker 2
   std::optional<std::string> alias = {};  // nothing: the merge's source id. MirrorMaker 2 allows an empty one
   std::string connector = {};             // empty: any
-  std::set<Refusal> accepted = {};
+  AcceptedCodes accepted = {};
   std::chrono::milliseconds timeout = std::chrono::seconds(90);  // for an open transaction in the offsets topic
 };
 
@@ -57,17 +61,18 @@ struct ImportPlan {
   bool translates_schemas = false;
   std::vector<PartitionImport> partitions = {};
   std::vector<std::string> unlisted = {};  // topics that the merge names literally, and that the source does not list
-  Objections objections = {};
+  Findings findings = {};                  // before any is accepted
   bool is_committed = false;
   std::string error = {};  // a cluster cannot be used, or the commit has failed
 
-  void object(Refusal refusal, std::string reason) {
-    auto& reasons = objections[refusal];
-    const auto place = std::ranges::lower_bound(reasons, reason);
-    if (place == reasons.end() || *place != reason) reasons.insert(place, std::move(reason));
+  void refuse(const FindingType& type, std::string reason) {
+    findings.add(type, Severity::problem, {}, std::move(reason));
+  }
+  Findings judged(const AcceptedCodes& accepted) const {
+    return with_overrides(findings, refused::acceptable, accepted);
   }
   bool may_commit(const ImportRequest& request) const {
-    return error.empty() && are_accepted(objections, request.accepted);
+    return error.empty() && !judged(request.accepted).has(Severity::problem);
   }
   bool has_changes() const {
     return std::ranges::any_of(partitions, [](const PartitionImport& one) { return one.position.has_value(); });

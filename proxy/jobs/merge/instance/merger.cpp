@@ -138,14 +138,14 @@ Async<bool> Merger::finish(MirrorOutcome) {
   }
   if (!uncommitted.empty())
     log::error("the last positions are not committed, so the next run has to look for the last records: " + reason,
-               {{"mirror", clusters_.config.name}, {"partitions", std::to_string(uncommitted.size())}});
+               {{"partitions", std::to_string(uncommitted.size())}});
   co_return uncommitted.empty() && unacknowledged_ == 0;
 }
 
 // ---- `--once`
 
 Async<MirrorOutcome> Merger::copy_once() {
-  CatchUp catch_up(*this, *this, clusters_.source, clusters_.config.name);
+  CatchUp catch_up(*this, *this, clusters_.source);
   const auto result = co_await catch_up.run();
   bool has_failed = result.failed > 0 || !first_topics_->is_complete;
   topic_task_ = {};
@@ -154,9 +154,7 @@ Async<MirrorOutcome> Merger::copy_once() {
   // The other problems were logged when they stopped the copy.
   for (const auto& [partition, slot] : slots_)
     for (const auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
-      if (is_loss(finding))
-        log::error(of_topic(finding, partition).text(),
-                   {{"mirror", clusters_.config.name}, {"code", finding.type->code}});
+      if (is_loss(finding)) log::error(of_topic(finding, partition).text(), {{"code", finding.type->code}});
   if (has_failed) throw FatalError("not everything is copied: the lines above say why");
   co_return result.outcome();
 }

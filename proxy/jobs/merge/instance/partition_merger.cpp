@@ -37,8 +37,7 @@ Async<bool> PartitionMerger::close() {
   const bool is_acknowledged = state_.writer.is_clean() || !state_.writer.has_sent();
   if (!is_acknowledged)
     log::warn(to_string(state_.link.name) +
-                  ": a batch was not acknowledged, so the partition's next owner has to look for it",
-              {{"mirror", state_.link.context.mirror}});
+              ": a batch was not acknowledged, so the partition's next owner has to look for it");
   co_return is_acknowledged;
 }
 

@@ -66,18 +66,16 @@ void PartitionState::require_permission_to_write() const {
 void PartitionState::note_recognized(std::uint64_t records) {
   recognized += records;
   if (records > 0)
-    log::info(
-        "found records at the destination, which are not sent again",
-        {{"mirror", link.context.mirror}, {"partition", to_string(link.name)}, {"records", std::to_string(records)}});
+    log::info("found records at the destination, which are not sent again",
+              {{"partition", to_string(link.name)}, {"records", std::to_string(records)}});
 }
 
 void PartitionState::note_doubt(const std::string& reason) {
   ++doubts;
   ++details.doubts;
   is_announced = false;  // a search from an older copy of the position would meet the same doubt, and repeat more
-  log::warn("records may be stored twice: " + reason, {{"mirror", link.context.mirror},
-                                                       {"partition", to_string(link.name)},
-                                                       {"from_offset", std::to_string(progress.status().position)}});
+  link.context.log(log::Level::warn, "records may be stored twice: " + reason,
+                   {{"partition", to_string(link.name)}, {"from_offset", std::to_string(progress.status().position)}});
 }
 
 // Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.

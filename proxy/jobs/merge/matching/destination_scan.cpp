@@ -10,8 +10,7 @@ namespace {
 using Header = codec::RecordBatchHeader;
 
 constexpr const char* batches_differ = "the stored batches differ from the source's: one was compacted or lost";
-constexpr const char* id_is_unknown =
-    "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
+constexpr const char* id_is_unknown = "the proxy does not name the producer's ID, because its salt has expired";
 
 bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent, schemas::Parts translated) {
   const auto header = codec::load<Header>(stored);

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <ranges>
 
+#include "proxy/base/number.hpp"
 #include "proxy/jobs/copy/reading/checkpoint.hpp"
 
 namespace proxy {
@@ -58,13 +59,8 @@ std::string parts_text(const char* key, schemas::Parts parts) {
 
 // Unknown keys are left for later releases.
 std::optional<CommitDetails> parse_details(std::string_view text) {
-  const auto number = [&](std::string_view key) {
-    std::int64_t value = -1;
-    const auto digits = value_of(text, key);
-    std::from_chars(digits.data(), digits.data() + digits.size(), value);
-    return value;
-  };
-  const auto joining = number("joining");
+  const auto number = [&](std::string_view key) { return number_or<std::int64_t>(value_of(text, key), -1); };
+  const auto joining = number("joining");  // beside it, commits up to 0.10 have INT32_MAX as `partition`
   const auto partition = joining >= 0 ? joining : number("partition"), offset = number("offset");
   if (partition < 0 || partition > INT32_MAX || offset < 0) return std::nullopt;
   CommitDetails details{static_cast<std::int32_t>(partition),
@@ -116,15 +112,11 @@ mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::To
   return id;
 }
 
-// Release 0.4 does not recognise joined batches, so after a takeover it would send their records again without a
-// warning. It does warn of duplicates if the commit names another destination partition. So while joined batches may
-// follow the position, `partition` is INT32_MAX and `joining` has the real number.
 std::string text_of(const CommitDetails& details) {
-  const bool is_joining = details.is_joining && !details.is_clean;
-  auto text = fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}",
-                          is_joining ? INT32_MAX : details.partition, details.offset, details.is_shifted,
-                          details.is_clean, details.complete_at, details.first_partitions);
-  if (is_joining) text += fmt::format(" joining={}", details.partition);
+  auto text =
+      fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}", details.partition,
+                  details.offset, details.is_shifted, details.is_clean, details.complete_at, details.first_partitions);
+  if (details.is_joining && !details.is_clean) text += fmt::format(" joining={}", details.partition);
   if (details.serial > 0) text += fmt::format(" serial={}", details.serial);
   if (details.doubts > 0) text += fmt::format(" doubts={}", details.doubts);
   for (const auto* lead = " marks="; const auto& mark : details.marks.all())

@@ -85,7 +85,7 @@ mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::To
 // What follows the pair's id in the metadata.
 std::string text_of(const CommitDetails& details);
 
-// What `import offsets` commits. Release 0.7 takes it for any operator's commit.
+// What `import offsets` commits.
 kafka::CommittedOffset imported_commit(std::int64_t position);
 
 MergeCommit parse_commit(const kafka::CommittedOffset& committed);

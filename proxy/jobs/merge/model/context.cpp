@@ -17,6 +17,12 @@ std::string new_name(const config::Merge& config) {
   return config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == into ? "" : into;
 }
 
+// A command or a simulation can run several merges on one thread, whose tag then names none of them.
+void write_merge_log(const std::string& merge, log::Level level, std::string_view message, log::Fields fields) {
+  const log::Tag tag("merge", merge);
+  log::write(level, message, fields);
+}
+
 }  // namespace
 
 MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_client,
@@ -34,10 +40,10 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       destination_region(natural_source(destination.metadata().cluster_id).region),
       source_origins(source, merge.state_topic),
       destination_origins(destination, merge.state_topic),
-      positions(destination, merge.name, tables.positions),
-      source_positions(source, merge.name),
-      source_moves(source, merge.name),
-      destination_moves(destination, merge.name, tables.topic_records),
+      positions(destination, tables.positions),
+      source_positions(source),
+      source_moves(source),
+      destination_moves(destination, tables.topic_records),
       may_pipeline(merge.pipelining),
       translator(merge.translates_schemas()
                      ? std::make_unique<schemas::Translator>(merge, scheduler, *source.cluster().schema_registry(),
@@ -45,7 +51,7 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
                      : nullptr),
       searches_(searches),
       comparisons_(scheduler, merge.memory_max / 2),
-      context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
+      context_{scheduler, {}, comparisons_, std::move(lease), nullptr, std::bind_front(write_merge_log, merge.name)} {}
 
 MergeClusters::~MergeClusters() = default;
 

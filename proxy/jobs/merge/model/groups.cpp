@@ -197,7 +197,7 @@ Async<std::optional<Finding>> judge_group(MergeClusters& clusters) {
       fmt::format("{} names the merge's own group: leave it out, or choose an unused name{}", clusters.setting("group"),
                   clusters.config.is_from_file() ? ". The key for groups that follow the merge is `groups`" : "");
   for (const auto& member : description.members)
-    if (member.client_id != kafka::mirror_member_id && member.client_id != kafka::first_mirror_member_id)
+    if (member.client_id != kafka::mirror_member_id)
       co_return Finding{
           &merge_found::foreign_group,
           Severity::problem,

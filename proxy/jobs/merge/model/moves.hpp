@@ -23,9 +23,9 @@ inline std::set<std::string> former_clusters(const std::optional<TopicRecord>& r
 // What the mirror's topic records say about a cluster's topics: whether one is a copy, or has moved here.
 class Moves {
  public:
-  Moves(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>())
+  explicit Moves(kafka::Client& client, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>())
       : client_(client),
-        topic_(records_topic(client, std::move(merge))),
+        topic_(records_topic(client)),
         table_(client.scheduler(), topic_, std::move(table), TableView::IfRefused::stays) {}
 
   Async<> refresh() {

@@ -57,9 +57,8 @@ class PartitionFindings {
   }
 
   void write_to_log(const Finding& finding) const {
-    log::warn(
-        finding.explanation(),
-        {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}, {"code", finding.type->code}});
+    route_.clusters.context().log(log::Level::warn, finding.explanation(),
+                                  {{"partition", to_string(route_.from)}, {"code", finding.type->code}});
   }
 
  private:

@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 #include <charconv>
 
 #include "codec/crc32c.hpp"
 #include "proxy/jobs/copy/model/selection.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 #include "proxy/jobs/merge/model/positions_topic.hpp"
@@ -15,9 +14,8 @@
 namespace proxy {
 namespace {
 
-constexpr std::int64_t positions_version = 1;
-// Release 0.6 waits at a position with this version, instead of copying the records with the source's schema ids.
-constexpr std::int64_t translated_version = 2;
+// Positions of version 1 only lack keys. The other records have no later version.
+constexpr std::int64_t first_version = 1, position_version = 2;
 constexpr std::string_view departure_suffix = ":moved";
 
 // No topic's name has a colon.
@@ -25,54 +23,54 @@ std::string text_of(const PositionKey& key) {
   return fmt::format("{}:{}:{}:{}", key.destination, key.source_id, key.source.topic, key.source.partition);
 }
 
-std::string string_at(const boost::json::value& json, const char* key) {
-  return std::string(json.at(key).as_string());
-}
-
-mapping::TopicId topic_id_at(const boost::json::value& json, const char* key) {
-  const auto id = mapping::TopicId::parse(string_at(json, key));
-  if (!id) throw std::invalid_argument("no topic id");
-  return *id;
-}
-
 template <typename Read>
 auto parse_value(const std::string& key, const std::string& text, const Read& read,
-                 std::int64_t newest_version = positions_version) {
-  try {
-    const auto json = boost::json::parse(text);
-    if (json.at("version") != positions_version && json.at("version") != newest_version)
-      throw std::invalid_argument("another version");
-    return read(json);
-  } catch (const std::exception&) {
-    throw BlockedError(
-        fmt::format("the record {} of topic {} at the destination is not understood. If a newer release wrote it, "
-                    "upgrade; otherwise write a tombstone for it",
-                    key, positions_topic_name));
-  }
+                 std::int64_t newest_version = first_version) {
+  if (auto value = parse_object(text, read, newest_version)) return std::move(*value);
+  throw BlockedError(
+      fmt::format("the record {} of topic {} at the destination is not understood. If a newer release wrote it, "
+                  "upgrade; otherwise write a tombstone for it",
+                  key, positions_topic_name));
 }
 
-std::optional<StoredPosition> position_if_understood(const std::string& key, const std::string& text) {
-  try {
-    return parse_position(key, text);
-  } catch (const BlockedError&) {
-    return std::nullopt;
+StoredPosition read_position(const boost::json::value& json) {
+  StoredPosition position{
+      {field<std::int64_t>(json, "position"), field(json, "metadata"), field<std::int32_t>(json, "leader_epoch")},
+      topic_id_field(json, "destination_topic_id"),
+      field(json, "group"),
+      field<std::vector<std::string>>(json, "patterns")};
+  for (const auto& finding : json.at("findings").as_array()) {
+    const auto severity =
+        field(finding, "severity") == name_of(Severity::warning) ? Severity::warning : Severity::problem;
+    for (const auto* type : merge_found::of_partitions)
+      if (field(finding, "code") == type->code)
+        position.findings.push_back({{type, severity, {}, field(finding, "message"), field(finding, "remedy")},
+                                     field<std::int64_t>(finding, "until")});
   }
+  for (const auto& [key, value] : json.as_object()) {
+    if (key == "retention_bytes") position.retention_bytes = value.as_int64();
+    if (key == "backlog") position.backlog = {value.at("from").as_int64(), value.at("to").as_int64()};
+    if (key == "transaction") position.transaction = {value.at("offset").as_int64(), value.at("since").as_int64()};
+    if (key == "deleted_at") position.deleted_at = value.as_int64();
+    if (key == "unread_since") position.unread_since = value.as_int64();
+    if (key == "merge") position.merge = value.as_string();
+  }
+  return position;
 }
 
-// No position's key begins like this, so release 0.5 never reads a claim.
+// No position's key begins like this.
 std::string claim_prefix(const std::string& source_id) {
   return fmt::format("{}{}:", InternalTopic::ordered_prefix, source_id);
 }
 
 std::string text_of(const SourceClaim& claim) {
   const auto& cluster = claim.cluster;
-  return boost::json::serialize(
-      boost::json::object{{"version", positions_version},
-                          {"cluster_id", cluster.cluster_id},
-                          {"offsets_topic_id", cluster.offsets_topic_id},
-                          {"topic_ids", boost::json::array(cluster.topic_ids.begin(), cluster.topic_ids.end())},
-                          {"brokers", boost::json::array(cluster.brokers.begin(), cluster.brokers.end())},
-                          {"group", claim.group}});
+  return boost::json::serialize(boost::json::object{{"version", first_version},
+                                                    {"cluster_id", cluster.cluster_id},
+                                                    {"offsets_topic_id", cluster.offsets_topic_id},
+                                                    {"topic_ids", boost::json::value_from(cluster.topic_ids)},
+                                                    {"brokers", boost::json::value_from(cluster.brokers)},
+                                                    {"group", claim.group}});
 }
 
 }  // namespace
@@ -82,14 +80,13 @@ mapping::TopicId StoredPosition::source_topic_id() const {
 }
 
 std::string serialize(const StoredPosition& position) {
-  const auto details = parse_commit(position.commit).details;
-  boost::json::object json{{"version", details && details->translation ? translated_version : positions_version},
+  boost::json::object json{{"version", position_version},
                            {"position", position.commit.offset},
                            {"leader_epoch", position.commit.leader_epoch},
                            {"metadata", position.commit.metadata},
                            {"destination_topic_id", position.destination_id.text()},
                            {"group", position.group},
-                           {"patterns", boost::json::array(position.patterns.begin(), position.patterns.end())}};
+                           {"patterns", boost::json::value_from(position.patterns)}};
   auto& findings = json["findings"].emplace_array();
   for (const auto& [finding, until] : position.findings)
     findings.push_back({{"code", finding.type->code},
@@ -107,38 +104,12 @@ std::string serialize(const StoredPosition& position) {
 }
 
 StoredPosition parse_position(const std::string& key, const std::string& text) {
-  const auto read = [](const boost::json::value& json) {
-    StoredPosition position{{json.at("position").as_int64(), string_at(json, "metadata"),
-                             json.at("leader_epoch").to_number<std::int32_t>()},
-                            topic_id_at(json, "destination_topic_id"),
-                            string_at(json, "group")};
-    for (const auto& pattern : json.at("patterns").as_array()) position.patterns.emplace_back(pattern.as_string());
-    for (const auto& finding : json.at("findings").as_array()) {
-      const auto severity =
-          string_at(finding, "severity") == name_of(Severity::warning) ? Severity::warning : Severity::problem;
-      for (const auto* type : merge_found::of_partitions)
-        if (string_at(finding, "code") == type->code)
-          position.findings.push_back(
-              {{type, severity, {}, string_at(finding, "message"), string_at(finding, "remedy")},
-               finding.at("until").as_int64()});
-    }
-    if (const auto* bytes = json.as_object().if_contains("retention_bytes"))
-      position.retention_bytes = bytes->as_int64();
-    if (const auto* backlog = json.as_object().if_contains("backlog"))
-      position.backlog = {backlog->at("from").as_int64(), backlog->at("to").as_int64()};
-    if (const auto* open = json.as_object().if_contains("transaction"))
-      position.transaction = {open->at("offset").as_int64(), open->at("since").as_int64()};
-    if (const auto* time = json.as_object().if_contains("deleted_at")) position.deleted_at = time->as_int64();
-    if (const auto* time = json.as_object().if_contains("unread_since")) position.unread_since = time->as_int64();
-    if (json.as_object().contains("merge")) position.merge = string_at(json, "merge");
-    return position;
-  };
-  return parse_value(key, text, read, translated_version);
+  return parse_value(key, text, read_position, position_version);
 }
 
-PositionStore::PositionStore(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table)
+PositionStore::PositionStore(kafka::Client& client, std::shared_ptr<SharedTable> table)
     : scheduler_(client.scheduler()),
-      topic_(positions_topic(client, std::move(merge))),
+      topic_(positions_topic(client)),
       table_(scheduler_, topic_, std::move(table), TableView::IfRefused::becomes_empty) {}
 
 std::optional<StoredPosition> PositionStore::find(const PositionKey& key) const {
@@ -151,11 +122,10 @@ std::optional<Departure> PositionStore::departure(const PositionKey& key) const 
   const auto* found = table_->find(text_of(key) + std::string(departure_suffix));
   if (found == nullptr) return std::nullopt;
   return parse_value(found->first, found->second, [](const boost::json::value& json) {
-    const auto* generation = json.as_object().if_contains("generation");
-    Departure departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64(),
-                        generation != nullptr ? generation->as_int64() : 0};
+    Departure departure{field(json, "cluster_id"), topic_id_field(json, "topic_id"), json.at("serial").as_int64(),
+                        optional_field<std::int64_t>(json, "generation")};
     if (const auto* copy = json.as_object().if_contains("copy"))
-      departure.copy = {string_at(*copy, "source_id"), string_at(*copy, "topic"), topic_id_at(*copy, "topic_id")};
+      departure.copy = {field(*copy, "source_id"), field(*copy, "topic"), topic_id_field(*copy, "topic_id")};
     return departure;
   });
 }
@@ -174,7 +144,7 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
   for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
     const auto& [text, value] = *std::exchange(at, table_->after(*at, prefix));
     if (text.ends_with(departure_suffix)) continue;
-    auto position = position_if_understood(text, value);
+    auto position = parse_object(value, read_position, position_version);
     if (!position || position->destination_id != id) continue;
     const auto source = text.substr(prefix.size(), text.rfind(':') - prefix.size());
     const auto colon = source.rfind(':');
@@ -205,7 +175,7 @@ PositionStore::Positions PositionStore::of_partition(const std::string& destinat
     const PositionKey key{destination, source_id, source};
     const auto* found = table_->find(text_of(key));
     if (found == nullptr) continue;
-    auto position = position_if_understood(found->first, found->second);
+    auto position = parse_object(found->second, read_position, position_version);
     if (position && position->source_topic_id() == id) positions.emplace(key, std::move(*position));
   }
   return positions;
@@ -252,10 +222,12 @@ std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) co
   const auto keys = claim_keys(source_id);
   if (keys.empty()) return std::nullopt;
   return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
-    SourceClaim claim{{string_at(json, "cluster_id"), string_at(json, "offsets_topic_id")}, string_at(json, "group")};
-    for (const auto& id : json.at("topic_ids").as_array()) claim.cluster.topic_ids.emplace(id.as_string());
-    for (const auto& address : json.at("brokers").as_array()) claim.cluster.brokers.emplace(address.as_string());
-    return claim;
+    using Strings = std::set<std::string>;
+    return SourceClaim{{.cluster_id = field(json, "cluster_id"),
+                        .offsets_topic_id = field(json, "offsets_topic_id"),
+                        .topic_ids = field<Strings>(json, "topic_ids"),
+                        .brokers = field<Strings>(json, "brokers")},
+                       field(json, "group")};
   });
 }
 
@@ -296,7 +268,7 @@ Async<bool> PositionStore::put(const PositionKey& key, std::string value) {
 }
 
 Async<bool> PositionStore::put(const PositionKey& key, const Departure& departure) {
-  boost::json::object json{{"version", positions_version},
+  boost::json::object json{{"version", first_version},
                            {"cluster_id", departure.cluster_id},
                            {"topic_id", departure.topic_id.text()},
                            {"serial", departure.serial},

@@ -83,8 +83,7 @@ StoredPosition parse_position(const std::string& key, const std::string& text);
 // expire. docs/internals/formats.md has the format. A merge works without the permissions for it.
 class PositionStore {
  public:
-  PositionStore(kafka::Client& client, std::string merge,
-                std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>());
+  explicit PositionStore(kafka::Client& client, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>());
 
   // Reads what was stored before the call. The others go by that.
   Async<> refresh() { return refresh(scheduler_.now()); }

@@ -2,9 +2,8 @@
 
 namespace proxy {
 
-InternalTopic positions_topic(kafka::Client& client, std::string merge, std::string name) {
+InternalTopic positions_topic(kafka::Client& client, std::string name) {
   return {client,
-          std::move(merge),
           std::move(name),
           {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
           "the merge's positions are only in its group at the source"};

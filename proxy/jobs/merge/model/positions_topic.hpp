@@ -4,6 +4,6 @@
 namespace proxy {
 
 // The topic in which merges keep a copy of their positions. Only a trial gives it another name.
-InternalTopic positions_topic(kafka::Client& client, std::string merge, std::string name = positions_topic_name);
+InternalTopic positions_topic(kafka::Client& client, std::string name = positions_topic_name);
 
 }  // namespace proxy

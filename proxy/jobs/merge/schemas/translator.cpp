@@ -32,7 +32,7 @@ void Translator::note_change(const IdWatch::Entry& entry, const IdChange& change
     cached_ -= erased;
     changes_.try_emplace(topic, change);
     log::warn("a schema id has changed in " + registry_name(change.side),
-              {{"mirror", merge_.name}, {"topic", topic}, {"id", std::to_string(change.id)}});
+              {{"topic", topic}, {"id", std::to_string(change.id)}});
   }
 }
 
@@ -60,8 +60,7 @@ Async<> Translator::run(Lookup& lookup, Question question) {
       cached_ = 1;
     }
     cache_[question.topic][question.use] = {source_ids_.add(ids.source), destination_ids_.add(ids.destination)};
-    log::info("translating a schema id", {{"mirror", merge_.name},
-                                          {"topic", question.topic},
+    log::info("translating a schema id", {{"topic", question.topic},
                                           {"part", name_of(question.use.part)},
                                           {"from", std::to_string(question.use.id)},
                                           {"to", std::to_string(ids.destination.id)}});

@@ -150,7 +150,7 @@ void MergePlan::next_record() {
 
 // Whether the current record fits into the batch being written. Sizes are measured before compression, which can add a
 // few bytes, so both limits leave a margin. A full joined batch takes a round trip of its own, so its margin is small.
-// Other batches must be split where earlier releases split them, or those would not recognise them after a takeover.
+// Other batches must be split where release 0.10 splits them, or neither would recognise the other's after a takeover.
 bool MergePlan::fits(const codec::BatchWriter& writer) const {
   constexpr std::size_t headers_size = 100;
   const auto size = writer.size() + record_.content_size + added_header_.size();

@@ -68,8 +68,7 @@ Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
     }
     if (write->to <= counted_to_) continue;
     if (returning_ == 0)
-      log::info("leaving out records that were merged into the source",
-                {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}});
+      log::info("leaving out records that were merged into the source", {{"partition", to_string(route_.from)}});
     returning_ += static_cast<std::uint64_t>(header.record_count);
     if (passage == Passage::withheld) withheld_[write->to] = static_cast<std::uint64_t>(header.record_count);
     counted_to_ = write->to;

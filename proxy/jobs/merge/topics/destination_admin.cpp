@@ -129,9 +129,8 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
   if (mode_ == AdminMode::validate_only) co_return shape;
   auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
   const auto created = co_await pending;
-  log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
-                                                   {"topic", destination},
-                                                   {"partitions", std::to_string(created.partitions())}});
+  log::info("created a topic at the destination",
+            {{"topic", destination}, {"partitions", std::to_string(created.partitions())}});
   co_return created;
 }
 
@@ -151,7 +150,7 @@ Async<std::int32_t> DestinationAdmin::grow(const SourceTopic& source, const Dest
   const bool has_added = co_await clusters_.destination.create_partitions(destination.name, needed, none);
   if (has_added)
     log::info("added partitions at the destination",
-              {{"mirror", clusters_.config.name}, {"topic", destination.name}, {"partitions", std::to_string(needed)}});
+              {{"topic", destination.name}, {"partitions", std::to_string(needed)}});
   co_return needed;
 }
 
@@ -219,7 +218,7 @@ Async<> DestinationAdmin::alter(const std::string& source, DestinationTopic& des
   log::warn(fmt::format("topic {} at the destination gets {}, so that it keeps what its source keeps. To manage it "
                         "yourself, {}",
                         destination.name, fmt::join(changes, ", "), fmt::join(opt_outs, ", and ")),
-            {{"mirror", clusters_.config.name}, {"source_topic", source}});
+            {{"source_topic", source}});
 }
 
 Async<> DestinationAdmin::begin_history(const SourceTopic& source, const DestinationTopic& destination) {

@@ -67,8 +67,7 @@ Async<bool> History::end(Scheduler::Duration quiet) {
     if (is_old) co_return false;
   }
   co_await clusters_.destination.alter_config(destination_, after_, kafka::AdminMode::apply);
-  log::info("the history is copied, so the topic gets its segment.ms",
-            {{"mirror", clusters_.config.name}, {"topic", destination_}});
+  log::info("the history is copied, so the topic gets its segment.ms", {{"topic", destination_}});
   co_return true;
 }
 

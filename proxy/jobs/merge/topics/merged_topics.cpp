@@ -51,7 +51,7 @@ Async<> MergedTopics::run(std::function<std::set<std::string>()> busy_topics, st
     } catch (const std::runtime_error& error) {
       problem = error.what();
     }
-    if (!problem.empty() && problem != problem_) log::warn("retrying: " + problem, {{"mirror", clusters_.config.name}});
+    if (!problem.empty() && problem != problem_) log::warn("retrying: " + problem);
     problem_ = problem;
     on_pass();
     const auto pause = problem_.empty() ? metadata_interval(clusters_.source.metadata()) : 1000ms;
@@ -90,7 +90,7 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
   co_await judge_merge(selection);
   co_await unlisted_.review(selection);
   const auto note = [this](const std::string& text) {
-    if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});
+    if (mode_ == AdminMode::apply) log::warn(text);
   };
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
     note(selection.unmatched_message());

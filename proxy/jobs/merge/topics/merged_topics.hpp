@@ -64,7 +64,7 @@ class MergedTopics {
 
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
-  TopicFindings found_{clusters_.config.name, mode_};
+  TopicFindings found_{mode_};
   DestinationAdmin admin_{clusters_, mode_, found_};
   UnlistedTopics unlisted_{clusters_, mode_};
   std::optional<Selection> selection_;

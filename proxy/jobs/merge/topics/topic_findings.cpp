@@ -17,12 +17,11 @@ void TopicFindings::publish(std::vector<Finding>& standing, std::vector<Finding>
     if (mode_ != kafka::AdminMode::apply || std::ranges::count(standing, finding) > 0) continue;
     const auto topic = list_of(finding.subjects);
     if (finding.is(merge_found::not_merged))
-      log::error(fmt::format("topic {} cannot be merged: {}", topic, finding.message),
-                 {{"mirror", merge_}, {"code", finding.type->code}});
+      log::error(fmt::format("topic {} cannot be merged: {}", topic, finding.message), {{"code", finding.type->code}});
     else if (topic.empty())
-      log::warn(finding.explanation(), {{"mirror", merge_}, {"code", finding.type->code}});
+      log::warn(finding.explanation(), {{"code", finding.type->code}});
     else
-      log::warn(finding.explanation(), {{"mirror", merge_}, {"source_topic", topic}, {"code", finding.type->code}});
+      log::warn(finding.explanation(), {{"source_topic", topic}, {"code", finding.type->code}});
   }
   standing = std::move(found);
 }

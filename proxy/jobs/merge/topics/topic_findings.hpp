@@ -8,7 +8,7 @@ namespace proxy {
 class TopicFindings {
  public:
   // With `validate_only` nothing is logged.
-  TopicFindings(std::string merge, kafka::AdminMode mode) : merge_(std::move(merge)), mode_(mode) {}
+  explicit TopicFindings(kafka::AdminMode mode) : mode_(mode) {}
 
   // Its one subject is the topic.
   void add(const Finding& finding) { found_[*finding.subjects.begin()].push_back(finding); }
@@ -21,7 +21,6 @@ class TopicFindings {
   void publish(std::vector<Finding>& standing, std::vector<Finding> found) const;
 
  private:
-  std::string merge_;
   kafka::AdminMode mode_;
   std::map<std::string, std::vector<Finding>> found_;
 };

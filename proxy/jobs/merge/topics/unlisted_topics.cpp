@@ -91,7 +91,7 @@ Async<> UnlistedTopics::review(Selection& selection) {
   names_.clear();
   for (std::size_t index = 0; index < candidates.size(); ++index)
     if (are_unlisted[index]) names_.insert(candidates[index]);
-  TopicFindings(config.name, mode_).publish(findings_, std::move(found));
+  TopicFindings(mode_).publish(findings_, std::move(found));
   if (selection.topics.empty() && names_.empty() && excluded.empty()) co_return;
   std::erase_if(selection.unmatched, [&](const std::string& pattern) {
     const auto is_match = [&](const std::string& topic) { return matches({pattern}, topic); };

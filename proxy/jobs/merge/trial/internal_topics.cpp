@@ -25,7 +25,7 @@ Async<std::string> try_state_topic(kafka::Client& destination, std::string name,
 }
 
 Async<std::string> try_positions_topic(kafka::Client& destination, std::string name) {
-  auto topic = positions_topic(destination, "trial", name);
+  auto topic = positions_topic(destination, name);
   co_await topic.create(kafka::AdminMode::apply);
   co_await require_compaction(destination, name);
   co_return "";

@@ -24,9 +24,9 @@ bool may_throttle(const kafka::QuotaEntity& entity, const std::string& principal
 
 AccessSync::AccessSync(MirrorClusters& clusters)
     : clusters_(clusters),
-      ledger_(std::make_unique<LedgerTopic>(clusters.destination, clusters.config.name)),
+      ledger_(std::make_unique<LedgerTopic>(clusters.destination)),
       ledger_lock_(clusters.scheduler, 1),
-      tasks_(clusters.scheduler, clusters.config.name) {}
+      tasks_(clusters.scheduler) {}
 
 AccessSync::~AccessSync() = default;
 
@@ -126,9 +126,8 @@ Async<> AccessSync::sync_acls() {
   warn_once(acl_remarks_, std::move(remarks));
   const auto removed = plan.revoke.size() + plan.lift.size();
   if (plan.size() > 0)
-    log::info("updated ACLs at the destination", {{"mirror", clusters_.config.name},
-                                                  {"created", std::to_string(plan.size() - removed)},
-                                                  {"deleted", std::to_string(removed)}});
+    log::info("updated ACLs at the destination",
+              {{"created", std::to_string(plan.size() - removed)}, {"deleted", std::to_string(removed)}});
   if (is_refused && !plan.withheld.empty()) throw BlockedError(plan.withheld.front());
 }
 
@@ -149,8 +148,7 @@ Async<> AccessSync::sync_quotas() {
   PlanWriter writer(destination, clusters_.records, *ledger_, topics);
   co_await writer.apply(plan);
   if (!plan.changes.empty())
-    log::info("updated quotas at the destination",
-              {{"mirror", clusters_.config.name}, {"changed", std::to_string(plan.changes.size())}});
+    log::info("updated quotas at the destination", {{"changed", std::to_string(plan.changes.size())}});
 }
 
 void AccessSync::warn_once(std::set<std::string>& previous, std::set<std::string> remarks) {

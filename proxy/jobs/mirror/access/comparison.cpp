@@ -106,7 +106,7 @@ Async<AccessDifferences> compare_once(MirrorClusters& clusters, kafka::Freshness
   if (freshness == kafka::Freshness::refreshed) co_await clusters.source.refresh_metadata();
   co_await clusters.destination.refresh_metadata();
   const bool has_records = co_await clusters.records.refresh();
-  LedgerTopic stored(clusters.destination, clusters.config.name);
+  LedgerTopic stored(clusters.destination);
   AccessDifferences differences;
   auto refusal = log::printable("ACLs: " + clusters.records.refusal());
   if (has_records) refusal = co_await refusal_of("ACLs", compare_acls(clusters, stored, differences));

@@ -3,13 +3,12 @@
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 #include <charconv>
 
 #include "proxy/base/log.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/records/internal_topic.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy {
 namespace {
@@ -64,11 +63,7 @@ std::string key_text(const Acl& acl) {
 }
 
 std::string key_text(const kafka::QuotaKey& key) {
-  json::object object;
-  auto& entity = object["entity"].emplace_object();
-  for (const auto& [type, name] : key.entity) entity[type] = name;
-  object["name"] = key.name;
-  return json::serialize(object);
+  return json::serialize(json::object{{"entity", json::value_from(key.entity)}, {"name", key.name}});
 }
 
 template <typename Map>
@@ -87,10 +82,6 @@ void add_deleted(Records& records, const char* kind, const Map& before, const Ma
     if (!after.contains(entry.first)) records.emplace_back(kind + key_text(entry.first), "");
 }
 
-std::string read_text(const json::value& value) {
-  return std::string(value.as_string());
-}
-
 // Smaller values are wildcards in a DeleteAcls filter.
 template <typename Enum>
 Enum read_code(const json::value& value, Enum first) {
@@ -101,12 +92,9 @@ Enum read_code(const json::value& value, Enum first) {
 
 Acl read_acl(const json::value& value) {
   const auto& fields = value.as_array();
-  return {read_code(fields.at(0), Acl::Resource::topic),
-          read_code(fields.at(1), Acl::Pattern::literal),
-          read_text(fields.at(2)),
-          read_text(fields.at(3)),
-          read_text(fields.at(4)),
-          read_code(fields.at(5), Acl::Operation::all),
+  return {read_code(fields.at(0), Acl::Resource::topic), read_code(fields.at(1), Acl::Pattern::literal),
+          json::value_to<std::string>(fields.at(2)),     json::value_to<std::string>(fields.at(3)),
+          json::value_to<std::string>(fields.at(4)),     read_code(fields.at(5), Acl::Operation::all),
           read_code(fields.at(6), Acl::Permission::deny)};
 }
 
@@ -118,22 +106,20 @@ StagedAcls read_staged(const json::value& value) {
 }
 
 TopicAccess read_topic(const json::value& value) {
-  TopicAccess topic{read_text(value.at("source_cluster_id")),
-                    mapping::TopicId::parse(read_text(value.at("topic_id"))).value(), read_staged(value),
-                    read_text(value.at("clients"))};
-  for (const auto& name : value.at("mirror_principals").as_array()) topic.mirror_principals.insert(read_text(name));
-  topic.is_released = value.at("released").as_bool();
-  return topic;
+  return {.source_cluster_id = field(value, "source_cluster_id"),
+          .topic_id = topic_id_field(value, "topic_id"),
+          .acls = read_staged(value),
+          .clients = field(value, "clients"),
+          .mirror_principals = field<std::set<std::string>>(value, "mirror_principals"),
+          .is_released = field<bool>(value, "released")};
 }
 
 kafka::QuotaKey read_quota_key(const json::value& value) {
-  kafka::QuotaKey key{{}, read_text(value.at("name"))};
-  for (const auto& part : value.at("entity").as_object()) key.entity[part.key()] = read_text(part.value());
-  return key;
+  return {field<decltype(kafka::QuotaKey::entity)>(value, "entity"), field(value, "name")};
 }
 
 QuotaClaim read_quota_claim(const json::value& value) {
-  QuotaClaim claim{read_text(value.at("source_cluster_id")), {}};
+  QuotaClaim claim{field(value, "source_cluster_id"), {}};
   for (const auto& element : value.at("values").as_array()) {
     const auto& text = element.as_string();
     double number = 0;

@@ -6,8 +6,7 @@
 
 namespace proxy {
 
-LedgerTopic::LedgerTopic(kafka::Client& client, std::string mirror)
-    : scheduler_(client.scheduler()), topic_(ledger_topic(client, std::move(mirror))) {}
+LedgerTopic::LedgerTopic(kafka::Client& client) : scheduler_(client.scheduler()), topic_(ledger_topic(client)) {}
 
 void LedgerTopic::throw_refusal() const {
   throw BlockedError(fmt::format("topic {} is unavailable: {}", ledger_topic_name, topic_.refusal()));

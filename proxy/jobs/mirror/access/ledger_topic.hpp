@@ -7,7 +7,7 @@ namespace proxy {
 // The ledger of one cluster, which changes only by compare-and-set. For one coroutine at a time.
 class LedgerTopic {
  public:
-  LedgerTopic(kafka::Client& client, std::string mirror);
+  explicit LedgerTopic(kafka::Client& client);
 
   // Throws BlockedError if the cluster refuses the topic.
   Async<> refresh();

@@ -56,7 +56,7 @@ Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords
   for (const auto& name : destination_topics)
     if (const auto record = records.find(name)) copies.emplace(name, *record);
   if (copies.empty()) co_return SkippedAcls();
-  LedgerTopic ledger(destination, "");
+  LedgerTopic ledger(destination);
   const bool has_ledger = co_await read_ledger(ledger, copies);
   if (!has_ledger || with_entries(ledger.ledger(), copies, false).empty()) co_return SkippedAcls();
   auto pending = destination.retry(
@@ -66,7 +66,7 @@ Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords
 
 Async<HeldAccess> preview_release(kafka::Client& destination, Copies copies) {
   HeldAccess held;
-  LedgerTopic stored(destination, "");
+  LedgerTopic stored(destination);
   const bool has_ledger = co_await read_ledger(stored, copies);
   if (!has_ledger) co_return held;
   held.topics = with_entries(stored.ledger(), copies, true);

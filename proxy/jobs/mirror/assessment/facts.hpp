@@ -3,6 +3,7 @@
 #include "proxy/jobs/copy/topics/adjustments.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
 #include "proxy/jobs/mirror/assessment/divergence.hpp"
+#include "proxy/jobs/mirror/assessment/kinds.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/lifecycle/reports.hpp"
@@ -15,15 +16,12 @@
 // findings without I/O, and a table says what each kind of finding means to each command.
 namespace proxy::assessment {
 
-enum class Purpose { preflight, status, promote, failover, reverse };
-
 struct Request {
   config::Mirror config;
   Purpose purpose;
-  bool prepares = true;    // promote: the reversible half is still to be done
-  bool fences = true;      // promote
-  bool is_forced = false;  // failover
-  bool recopies = false;   // reverse
+  bool prepares = true;   // promote: the reversible half is still to be done
+  bool fences = true;     // promote
+  bool recopies = false;  // reverse
 };
 
 // A check that reached no result.
@@ -97,7 +95,7 @@ struct TopicFacts {
   bool has_unreadable_record = false;
   TopicRecord::MirrorOptions options = {};  // the recorded ones, unless the command gives others
   bool may_be_running = true;               // false: the mirror's group has no member for the topic
-  std::vector<std::string> older_instances = {};
+  std::string foreign_group = {};           // that group, if an application is a member of it
   std::vector<PartitionFacts> partitions = {};
   std::string config_refusal = {};  // of the settings that the command would give the copy
   std::vector<ConfigAdjustment> adjustments = {};

@@ -1,127 +1,8 @@
 #pragma once
-#include "proxy/checks/finding.hpp"
 #include "proxy/jobs/mirror/assessment/facts.hpp"
 
 namespace proxy::assessment {
 
-// findings.cpp has the code and the effects of each.
-enum class Kind {
-  // The clusters and the selection
-  source_unreachable,
-  last_known,
-  source_responds,
-  unmatched,
-  reserved,
-  left_out,
-  several_sources,
-  unconfirmed_source,
-  own_topic_unavailable,
-  not_permitted,
-  read_only,
-  missing_api,
-  retriable_error,
-  denied,
-  failed_check,
-  // What a topic is
-  unreadable_record,
-  reversing,
-  promoted_deleted,
-  original,
-  some_original,
-  hidden_copy,
-  hidden_source,
-  deleted_source,
-  missing,
-  uncopied,
-  not_started,
-  outgrown,
-  leftover,
-  unlisted,
-  deselected,
-  outdated_list,
-  unreversed,
-  former_source,
-  stale,
-  no_standby,
-  unrecorded,
-  foreign_copy,
-  foreign_promotion,
-  replaced_source,
-  promoted,
-  some_promoted,
-  released,
-  copied_back,
-  some_copied_back,
-  committed,
-  unrestored,
-  incomplete_promotion,
-  first_copy,
-  replicating,
-  incomplete,
-  unconfirmed_end,
-  promoting,
-  // The state of a copy
-  unavailable,
-  fewer_partitions,
-  more_partitions,
-  weaker_copy,
-  too_few_replicas,
-  disputed_default,
-  harmful_setting,
-  config_refused,
-  config_adjusted,
-  diverged,
-  records_deleted,
-  late_start,
-  held_records,
-  not_running,
-  idle,
-  lagging,
-  falling_behind,
-  blocked,
-  stopped,
-  long_transaction,
-  open_transaction,
-  unknown_lag,
-  older_instance,
-  // The fence
-  source_fenced,
-  source_is_copy,
-  unpromotable,
-  fence_risk,
-  // Groups and access
-  no_groups,
-  group_ahead,
-  group_behind,
-  group_missing,
-  group_before_start,
-  group_past_end,
-  offsets_held,
-  transaction_hold,
-  overtaken,
-  rewind,
-  reread,
-  may_skip,
-  groups_unchecked,
-  acls_differ,
-  acls_unsynced,
-  acls_blocked,
-  acls_never_synced,
-  acls_withheld,
-  acls_skipped,
-  quotas_differ,
-  quotas_unsynced,
-  scram_users,
-  access_unchecked,
-  // `reverse`
-  irreversible,
-  not_reversed,
-  reversal_risk,
-};
-
-const FindingType& type_of(Kind kind);
-// Whether a failover with this finding goes on, and then fails because the topics lack more than their latest records.
-bool fails_failover(const Finding& finding);
 // Such findings can arise until a failover has ended the mirroring.
 bool is_about_skipped_input(const Finding& finding);
 
@@ -131,13 +12,13 @@ class Collector {
  public:
   explicit Collector(Purpose purpose) : purpose_(purpose) {}
 
-  void add(Kind kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
+  void add(const Kind& kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
   Findings findings() const { return Findings(all_); }
 
  private:
   Purpose purpose_;
   std::vector<Finding> all_;
-  std::map<std::tuple<Kind, std::string, std::string>, std::size_t> positions_;
+  std::map<std::tuple<const Kind*, std::string, std::string>, std::size_t> positions_;
 };
 
 // A problem whose subjects are left out makes the command fail after it has dealt with the other topics.

@@ -13,16 +13,16 @@ void assess_new_copy(const Facts& facts, const TopicFacts& topic, Collector& fin
   const auto start = facts.request.config.start;
   const auto source = real_config(topic.source.config, topic.source.record);
   for (const auto& line : describe_replaced_retention(source, topic.destination.config))
-    findings.add(Kind::config_adjusted, name, line, keep_longer_remedy);
+    findings.add(kinds::config_adjusted, name, line, keep_longer_remedy);
   if (start.kind == config::Start::Kind::earliest) return;
   if (const auto problem = start_problem(start, facts.timestamp))
-    findings.add(Kind::config_refused, name, *problem);
+    findings.add(kinds::config_refused, name, *problem);
   else if (begins_late(start, source, topic.source.record, topic.stored, facts.destination.id))
-    findings.add(Kind::late_start, name,
+    findings.add(kinds::late_start, name,
                  "a new copy begins late, without the records from before `start`, and a group that has not read those "
                  "blocks a promotion");
   else
-    findings.add(Kind::late_start, name,
+    findings.add(kinds::late_start, name,
                  is_compacted(source) ? compacted_ignores_start
                                       : "it returns to a former source, so it is copied whole in spite of `start`");
 }
@@ -47,7 +47,7 @@ void assess_held_records(const Facts& facts, const TopicFacts& topic, Collector&
   for (const auto& partition : topic.partitions) held += partition.held.value_or(0);
   if (held == 0) return;
   const auto add = [&](const char* reason, const char* remedy) {
-    findings.add(Kind::held_records, topic.topic.name,
+    findings.add(kinds::held_records, topic.topic.name,
                  fmt::format("the copy holds {} offsets from before the source's log start, {}", held, reason), remedy);
   };
   if (std::ranges::any_of(topic.partitions, &PartitionFacts::has_history))
@@ -76,9 +76,9 @@ void assess_former_source(const TopicFacts& topic, Collector& findings, bool rec
   const auto& name = topic.topic.name;
   const std::string history = "only the old source has the records from before the promoted topic's late start";
   if (!topic.has_diverged_range())
-    return findings.add(Kind::reversal_risk, name, history,
+    return findings.add(kinds::reversal_risk, name, history,
                         "The copy keeps them until the promoted topic deletes later ones.");
-  findings.add(recopies ? Kind::irreversible : Kind::reversal_risk, name,
+  findings.add(recopies ? kinds::irreversible : kinds::reversal_risk, name,
                history + ", so --recopy refuses to delete the topic",
                fmt::format("Exclude it until they have expired, or save them and run kafka-delete-records.sh there up "
                            "to offset {}.",
@@ -97,14 +97,14 @@ void assess_history(const Facts& facts, Collector& findings) {
       assess_new_copy(facts, topic, findings);
     if (!record || !record->is_copied()) continue;
     if (!record->start_offsets.empty())
-      findings.add(Kind::late_start, topic.topic.name,
+      findings.add(kinds::late_start, topic.topic.name,
                    "the copy began late, so only the source has the earlier records, and a consumer that has not read "
                    "them is reset at the destination",
                    late_start_remedy(facts, topic));
     assess_held_records(facts, topic, findings);
   }
   for (const auto& one : facts.groups.before_start)
-    findings.add(Kind::group_before_start, one.group,
+    findings.add(kinds::group_before_start, one.group,
                  fmt::format("the group is at offset {} of {}, whose copy began late at offset {}, and would skip the "
                              "records in between",
                              one.source, to_string(one.partition), one.destination),

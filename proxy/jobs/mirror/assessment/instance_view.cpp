@@ -65,23 +65,23 @@ GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point no
 }
 
 std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_clock::time_point now) {
-  using assessment::Kind;
+  namespace kinds = assessment::kinds;
   if (status.is_retired) return {"all topics are promoted"};
   assessment::Collector findings(assessment::Purpose::status);
-  if (!status.trouble().empty()) findings.add(Kind::failed_check, "", status.trouble());
-  const auto add = [&](Kind kind, auto count, const char* noun, std::string_view what) {
+  if (!status.trouble().empty()) findings.add(kinds::failed_check, "", status.trouble());
+  const auto add = [&](const assessment::Kind& kind, auto count, const char* noun, std::string_view what) {
     if (count > 0) findings.add(kind, "", fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
   };
   const auto topics = [&](TopicStatus::State state) {
     return std::ranges::count(status.topics, state, &TopicStatus::state);
   };
-  add(Kind::missing, topics(TopicStatus::State::starting), "topic", "starting");
-  add(Kind::first_copy, topics(TopicStatus::State::seeding), "topic", "seeding");
-  add(Kind::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
+  add(kinds::missing, topics(TopicStatus::State::starting), "topic", "starting");
+  add(kinds::first_copy, topics(TopicStatus::State::seeding), "topic", "seeding");
+  add(kinds::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
       "in the first copy");
-  add(Kind::released, std::ranges::count_if(status.topics, &TopicStatus::is_released), "topic", "released");
-  add(Kind::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
-  add(Kind::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
+  add(kinds::released, std::ranges::count_if(status.topics, &TopicStatus::is_released), "topic", "released");
+  add(kinds::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
+  add(kinds::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");
 
   std::size_t blocked = 0, unknown = 0, behind = 0;
@@ -94,27 +94,24 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
       ++behind;
   }
   const auto late = fmt::format("more than {:.0f} s behind", behind_max);
-  add(Kind::blocked, blocked, "partition", "blocked or stopped");
-  add(Kind::retriable_error, unknown, "partition", "of unknown lag");
-  add(Kind::lagging, behind, "partition", late);
+  add(kinds::blocked, blocked, "partition", "blocked or stopped");
+  add(kinds::retriable_error, unknown, "partition", "of unknown lag");
+  add(kinds::lagging, behind, "partition", late);
   const auto groups_behind = GroupTotals(status, now).behind;
   if (!status.offset_holds.empty() && groups_behind > 0)
-    findings.add(Kind::offsets_held, "",
+    findings.add(kinds::offsets_held, "",
                  "group offsets are held back by " + to_string(status.offset_holds.front().partition));
   if (!status.overtaken_topics.empty())
-    findings.add(Kind::overtaken, "", "group offsets have overtaken " + list_of(status.overtaken_topics));
+    findings.add(kinds::overtaken, "", "group offsets have overtaken " + list_of(status.overtaken_topics));
   if (!status.lacking_topics.empty())
-    findings.add(Kind::uncopied, "",
+    findings.add(kinds::uncopied, "",
                  "the source has records that are not being copied in " + list_of(status.lacking_topics));
-  if (status.is_list_outdated) findings.add(Kind::outdated_list, "", "the standby's topic list is out of date");
-  add(Kind::group_behind, groups_behind, "group", late);
-  add(Kind::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
+  if (status.is_list_outdated) findings.add(kinds::outdated_list, "", "the standby's topic list is out of date");
+  add(kinds::group_behind, groups_behind, "group", late);
+  add(kinds::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
       "without an offset at the destination");
-  add(Kind::group_before_start, std::ranges::count_if(status.groups, &GroupStatus::is_before_start), "group",
+  add(kinds::group_before_start, std::ranges::count_if(status.groups, &GroupStatus::is_before_start), "group",
       "before the late start of a copy");
-  if (!status.older_instances.empty())
-    findings.add(Kind::older_instance, "",
-                 fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));
   return texts_of(findings.findings().with(Severity::problem));
 }
 

@@ -32,27 +32,28 @@ void assess_listed(const Facts& facts, const std::string& name, const ListedTopi
                              return one.topic.name == name && one.has_divergence();
                            });
   const auto remedy = !facts.uses_source() ? rewind_groups
-                      : is_promoted        ? facts.remedy(Remedy::discard_trial)
+                      : is_promoted        ? facts.remedy(remedies::discard_trial)
                       : is_diverged
                           ? "Resolve its divergence. Exclude it from the mirror only if it has no output of a group."
                           : "Let the mirror copy it; in a chain, see `status` of the earlier mirrors "
                             "too. Exclude it from the mirror only if it has no output of a group.";
   if (topic.gap == Gap::overtaken && !(facts.uses_source() && topic.state == Listed::outgrown))
-    findings.add(Kind::overtaken, name,
+    findings.add(kinds::overtaken, name,
                  "group offsets have overtaken its records, so at the destination a group can skip input whose "
                  "output is missing there",
                  remedy);
   if (is_measured) return;
   if (topic.has_diverged && topic.gap != Gap::overtaken)
-    findings.add(Kind::overtaken, name, "it has diverged, so group offsets may have overtaken its records", remedy);
+    findings.add(kinds::overtaken, name, "it has diverged, so group offsets may have overtaken its records", remedy);
   if (topic.gap == Gap::uncopied)
-    findings.add(Kind::uncopied, name, "the mirror could not copy it, so the source has records that are missing here");
+    findings.add(kinds::uncopied, name,
+                 "the mirror could not copy it, so the source has records that are missing here");
   if (topic.state == Listed::hidden)
-    findings.add(Kind::uncopied, name,
+    findings.add(kinds::uncopied, name,
                  "the mirror has lost the permission to read it, so its later records are missing");
-  if (topic.state == Listed::outgrown) findings.add(Kind::outgrown, name, outgrown_reason, remedy);
+  if (topic.state == Listed::outgrown) findings.add(kinds::outgrown, name, outgrown_reason, remedy);
   if (!topic.gap && (topic.state == Listed::starting || topic.state == Listed::refused))
-    findings.add(Kind::not_started, name, "the mirror selects it, but was not copying it");
+    findings.add(kinds::not_started, name, "the mirror selects it, but was not copying it");
 }
 
 // Release 0.6 writes reports, and does not renew the list.
@@ -70,7 +71,7 @@ void assess_deselected(const Facts& facts, const TopicFacts& topic, std::int64_t
   if ((!listed.is_deselected() && !is_left) || !is_a_copy(topic.destination.record)) return;
   auto selected_at = listed.timestamp;
   for (const auto& partition : topic.partitions) selected_at = std::max(selected_at, partition.report.timestamp);
-  findings.add(Kind::deselected, topic.topic.name,
+  findings.add(kinds::deselected, topic.topic.name,
                "no running mirror selects it any more, so its copy lacks the records and commits since " +
                    past_time_text(selected_at, facts.timestamp),
                "If applications do not need it, add it to --exclude. A group that writes to it skips the input of the "
@@ -89,7 +90,7 @@ std::string deletion_command(const ClusterFacts& cluster, const std::set<std::st
 
 void assess_leftovers(const Facts& facts, Collector& findings) {
   const auto add = [&](const std::set<std::string>& topics, const char* message, const std::string& remedy) {
-    for (const auto& name : topics) findings.add(Kind::leftover, name, message, remedy);
+    for (const auto& name : topics) findings.add(kinds::leftover, name, message, remedy);
   };
   const auto copies = leftover_copies(facts);
   add(copies, "it was deleted at the source, so its copy is not promoted",
@@ -113,7 +114,7 @@ void assess_rewinds(const Facts& facts, Collector& findings) {
     std::string lines;
     for (const auto& [partition, offset] : offsets)
       lines += fmt::format(" {},{},{}", partition.topic, partition.partition, offset);
-    findings.add(Kind::rewind, group, "the group skips input if it writes to a topic that lacks records",
+    findings.add(kinds::rewind, group, "the group skips input if it writes to a topic that lacks records",
                  fmt::format("In that case, run this before it starts, unless you have done so after an earlier "
                              "command: `printf '%s\\n'{} > rewind.csv && {} --group={} "
                              "--reset-offsets --from-file rewind.csv --execute`",
@@ -143,7 +144,7 @@ void assess_list(const Facts& facts, Collector& findings) {
     assess_deselected(facts, topic, newest_entry, findings);
     if (const auto listed = listing_of(facts, topic);
         !facts.uses_source() && is_a_copy(topic.destination.record) && (!listed.state || is_abandoned(listed, topic)))
-      findings.add(Kind::unlisted, topic.topic.name,
+      findings.add(kinds::unlisted, topic.topic.name,
                    "the standby's topic list lacks it or is out of date, so it is not checked whether the source "
                    "has deleted it, or has written to a promoted topic of its mirror");
   }
@@ -158,23 +159,23 @@ void assess_list_age(const Facts& facts, Collector& findings) {
       listing_mirrors.insert(released_list_id(*topic.destination.record));
   for (const auto& topic : facts.topics)
     if (is_outdated(facts, topic, listing_mirrors))
-      findings.add(Kind::outdated_list, topic.topic.name,
+      findings.add(kinds::outdated_list, topic.topic.name,
                    "the standby's topic list, which a failover goes by, is out of date for it",
-                   facts.remedy(Remedy::update_list));
+                   facts.remedy(remedies::update_list));
 }
 
 bool may_settle(const Facts& facts, const Findings& findings) {
   if (facts.instances.value_or(0) == 0) return false;
   const auto is_passing = [&](const Finding& problem) {
-    const auto is = [&](Kind kind) { return problem.is(type_of(kind)); };
+    const auto is = [&](const Kind& kind) { return problem.is(kind); };
     const auto is_failing = [&](const std::string& name) {
       return facts.list.contains(name) && (facts.list.at(name).gap || facts.list.at(name).state == Listed::refused);
     };
     // The mirror's report of a hold takes a few seconds.
-    if (is(Kind::group_behind)) return findings.has(type_of(Kind::open_transaction));
-    return is(Kind::outdated_list) || is(Kind::retriable_error) ||
-           ((is(Kind::missing) || is(Kind::unrecorded) || is(Kind::not_running) || is(Kind::incomplete) ||
-             is(Kind::offsets_held)) &&
+    if (is(kinds::group_behind)) return findings.has(kinds::open_transaction);
+    return is(kinds::outdated_list) || is(kinds::retriable_error) ||
+           ((is(kinds::missing) || is(kinds::unrecorded) || is(kinds::not_running) || is(kinds::incomplete) ||
+             is(kinds::offsets_held)) &&
             std::ranges::none_of(problem.subjects, is_failing));
   };
   const auto problems = findings.with(Severity::problem);

@@ -13,22 +13,22 @@ using kafka::Permission;
 void assess_selection(const Facts& facts, Collector& findings) {
   const auto& config = facts.request.config;
   if (!facts.has_source()) {
-    findings.add(Kind::source_unreachable, "", "the source is unreachable: " + facts.source_failure,
-                 facts.remedy(Remedy::check_source));
-    findings.add(Kind::last_known, "",
+    findings.add(kinds::source_unreachable, "", "the source is unreachable: " + facts.source_failure,
+                 facts.remedy(remedies::check_source));
+    findings.add(kinds::last_known, "",
                  "the lag is the last one that a mirror reported. Later records, topics without a copy, group offsets "
                  "and ACLs are not checked, and copies that follow the log start do not expire");
   }
   const bool goes_by_source = facts.uses_source();
   for (const auto& pattern : facts.selection.unmatched)
     findings.add(
-        Kind::unmatched, pattern,
+        kinds::unmatched, pattern,
         goes_by_source ? "the source has no topic that matches" : "the destination has no mirrored topic that matches",
-        facts.remedy(goes_by_source ? Remedy::check_source_pattern : Remedy::check_copy_pattern));
+        facts.remedy(goes_by_source ? remedies::check_source_pattern : remedies::check_copy_pattern));
   for (const auto& name : facts.selection.reserved)
-    findings.add(Kind::reserved, name, "its name at the destination is reserved", facts.remedy(Remedy::avoid_name));
+    findings.add(kinds::reserved, name, "its name at the destination is reserved", facts.remedy(remedies::avoid_name));
   for (const auto& name : facts.selection.left_out)
-    findings.add(Kind::left_out, name, left_out_reason, "Name it, or exclude it.");
+    findings.add(kinds::left_out, name, left_out_reason, "Name it, or exclude it.");
 
   std::set<std::string> unconfirmed;
   for (const auto& topic : facts.topics) {
@@ -36,36 +36,36 @@ void assess_selection(const Facts& facts, Collector& findings) {
     if (!record || !record->is_copied()) continue;
     if (record->source_cluster_id == facts.source.id && record->source_topic_id == topic.topic.id &&
         topic.source.exists() && (!is_fenced(topic.source.config) || record->unfenced))
-      findings.add(Kind::source_responds, "", "the source responds", facts.remedy(Remedy::move_without_loss));
+      findings.add(kinds::source_responds, "", "the source responds", facts.remedy(remedies::move_without_loss));
     if (record->source_cluster_id != facts.source.id && !topic.source.exists())
       unconfirmed.insert(record->source_cluster_id);
     if (record->source_cluster_id == facts.source.id || is_recorded_by(config, *record)) return;
   }
   if (unconfirmed.size() > 1)
-    findings.add(config.source.bootstrap_servers.empty() ? Kind::unconfirmed_source : Kind::several_sources, "",
+    findings.add(config.source.bootstrap_servers.empty() ? kinds::unconfirmed_source : kinds::several_sources, "",
                  fmt::format("the topics are copies of several clusters: {}", fmt::join(unconfirmed, ", ")),
                  "Name or exclude topics to choose those of one.");
   else if (!unconfirmed.empty() && !config.source.bootstrap_servers.empty())
     findings.add(
-        Kind::unconfirmed_source, "",
+        kinds::unconfirmed_source, "",
         "the topics are copies of cluster " + *unconfirmed.begin() + ", which cannot be confirmed as the source");
 }
 
 // What a failover needs at the destination, apart from the copies' partitions.
 void assess_destination(const Facts& facts, Collector& findings) {
-  for (const auto& line : describe_missing_apis(facts.features)) findings.add(Kind::missing_api, "", line);
+  for (const auto& line : describe_missing_apis(facts.features)) findings.add(kinds::missing_api, "", line);
   const bool changes_acls = facts.held_access && facts.held_access->changes_acls;
   std::vector<std::pair<std::string, const char*>> lacking;  // resources and operations
   for (const auto& own : facts.own_topics) {
     if (own.name == ledger_topic_name && !changes_acls && facts.held_access) continue;
     if (!unavailable_partitions(facts, own.side).empty())
-      findings.add(Kind::own_topic_unavailable, own.name,
+      findings.add(kinds::own_topic_unavailable, own.name,
                    "it has no leader or too few replicas in sync, so the destination refuses writes to it "
                    "(NOT_ENOUGH_REPLICAS)",
                    "Start its brokers, or lower its min.insync.replicas.");
     if (!own.side.permissions.lacks(Permission::write)) continue;
     if (own.name == records_topic_name && facts.request.purpose == Purpose::status)
-      return findings.add(Kind::read_only, "",
+      return findings.add(kinds::read_only, "",
                           "this principal may not fail over, so the permissions for that are not checked");
     lacking.emplace_back(own.name, "Write");
   }
@@ -79,7 +79,7 @@ void assess_destination(const Facts& facts, Collector& findings) {
       lacking.emplace_back(topic.topic.destination_name, "AlterConfigs");
   }
   for (const auto& [resource, operation] : lacking)
-    findings.add(Kind::not_permitted, resource, fmt::format("a promotion needs {} at the destination", operation),
+    findings.add(kinds::not_permitted, resource, fmt::format("a promotion needs {} at the destination", operation),
                  "Grant it.");
 }
 
@@ -93,7 +93,7 @@ void assess_reported_groups(const Facts& facts, Collector& findings) {
     for (const auto& partition : topic.partitions)
       for (const auto& group : partition.report.missing_groups)
         if (topic.destination.record)
-          findings.add(Kind::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
+          findings.add(kinds::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
 }
 
 // Only the mirror knows why it has not synced an offset. Its report is renewed every minute, by a clock of its own.
@@ -110,27 +110,27 @@ void assess_differences(const Facts& facts, Collector& findings) {
       "those "
       "topics. The mirror also skips groups "
       "that it does not select, or that have members at the destination.";
-  const auto remedy = facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups);
+  const auto remedy = facts.has_held_groups() ? held_or_skipped : facts.remedy(remedies::sync_groups);
   std::set<std::string> held;
   std::int64_t reread = 0;
   for (const auto& one : facts.groups.differences) {
     if (one.destination > one.source) {
-      findings.add(Kind::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
+      findings.add(kinds::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
                    "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
     } else if (facts.commits_past_end.contains({one.group, one.partition})) {
-      findings.add(Kind::group_past_end, one.group,
+      findings.add(kinds::group_past_end, one.group,
                    "the group has committed past the end of the source's log, so its offset at the destination is the "
                    "end of the copy");
     } else if (waits_for_transaction(facts, one)) {
       held.insert(one.group);
       reread += std::min(one.source - one.destination, INT64_MAX - reread);
     } else {
-      findings.add(one.destination < 0 ? Kind::group_missing : Kind::group_behind, one.group,
+      findings.add(one.destination < 0 ? kinds::group_missing : kinds::group_behind, one.group,
                    one.destination < 0 ? no_offset : "the group's latest offsets are not at the destination", remedy);
     }
   }
   for (const auto& group : held)
-    findings.add(Kind::transaction_hold, group,
+    findings.add(kinds::transaction_hold, group,
                  fmt::format("the latest commits wait for an open transaction to end, so after a failover {} offsets "
                              "would be read again",
                              reread));
@@ -139,16 +139,16 @@ void assess_differences(const Facts& facts, Collector& findings) {
 void assess_groups(const Facts& facts, Collector& findings) {
   const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
   if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
-    findings.add(Kind::unavailable, offsets_topic_name,
+    findings.add(kinds::unavailable, offsets_topic_name,
                  "a partition has no leader or too few replicas in sync at the destination, so groups cannot commit",
                  "Start its brokers.");
   for (const auto& topic : facts.topics) {
     if (!topic.source.exists() || !is_copyable(standing_of(facts, topic))) continue;
     if (topic.options.groups.empty())
-      findings.add(Kind::no_groups, topic.topic.name, "no group offsets are synced or compared",
+      findings.add(kinds::no_groups, topic.topic.name, "no group offsets are synced or compared",
                    "Select groups with --groups.");
     else if (facts.groups.groups.empty())
-      findings.add(Kind::no_groups, topic.topic.name, "no selected group has offsets for the copied topics");
+      findings.add(kinds::no_groups, topic.topic.name, "no selected group has offsets for the copied topics");
   }
   assess_differences(facts, findings);
   std::int64_t reread = 0;
@@ -170,23 +170,23 @@ void assess_groups(const Facts& facts, Collector& findings) {
       !facts.uses_source() && facts.holds_offsets() && std::ranges::none_of(facts.list, is_lacking);
   if (std::ranges::any_of(facts.topics, may_skip))
     findings.add(
-        Kind::may_skip, "",
+        kinds::may_skip, "",
         "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
         facts.uses_source() ? "Run the mirror of this release without `hold_offsets: off`." : "");
   else if (knows_no_gap && std::ranges::none_of(facts.topics, is_reported))
-    findings.add(Kind::may_skip, "",
+    findings.add(kinds::may_skip, "",
                  "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
                  "Before the applications start, move each group back to the input of its last output, or further.");
   else if (knows_no_gap)
     findings.add(
-        Kind::reread, "",
+        kinds::reread, "",
         reread == 0 ? "groups resume at the offsets that were last synced, and read a few seconds of input again"
                     : fmt::format("groups read at least {} offsets again, because their later commits were waiting for "
                                   "records that have not arrived",
                                   reread));
   for (const auto& group : facts.groups.unchecked)
-    findings.add(Kind::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
-                 facts.remedy(Remedy::avoid_share_group));
+    findings.add(kinds::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
+                 facts.remedy(remedies::avoid_share_group));
 }
 
 // Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.
@@ -199,40 +199,41 @@ void assess_access(const Facts& facts, Collector& findings) {
     if (!record || !record->is_copied() || !facts.held_access) continue;
     const bool is_chained = topic.source.exists() ? is_a_copy(topic.source.record) : record->is_chained;
     if (is_chained && record->mirror.acls)
-      findings.add(Kind::acls_never_synced, topic.topic.name,
+      findings.add(kinds::acls_never_synced, topic.topic.name,
                    "its source is itself a copy, where applications may not write, and a failover releases only those "
                    "ACLs",
                    "Mirror from the live cluster. After a failover, grant write access and delete DENYs for it.");
     const bool has_entry = facts.held_access->topics.contains(topic.topic.destination_name);
     if (has_entry && !record->mirror.acls && !topic.options.acls)
       findings.add(
-          Kind::acls_skipped, topic.topic.name,
+          kinds::acls_skipped, topic.topic.name,
           "its mirror last ran without `acls`, so the ACLs that a promotion releases may have been revoked since",
           "Check them.");
     if (!has_entry && record->mirror.acls)
-      findings.add(Kind::acls_never_synced, topic.topic.name,
+      findings.add(kinds::acls_never_synced, topic.topic.name,
                    "its ACLs have never been synced, so the destination may refuse applications",
-                   facts.remedy(Remedy::create_acls));
+                   facts.remedy(remedies::create_acls));
   }
   const auto& access = facts.access;
-  if (!access.obstacle.empty()) findings.add(Kind::acls_blocked, "", "ACLs cannot be synced: " + access.obstacle);
+  if (!access.obstacle.empty()) findings.add(kinds::acls_blocked, "", "ACLs cannot be synced: " + access.obstacle);
   if (!access.acls.empty())
-    findings.add(acls ? Kind::acls_differ : Kind::acls_unsynced, "",
+    findings.add(acls ? kinds::acls_differ : kinds::acls_unsynced, "",
                  "ACLs differ between the clusters, so the destination may refuse applications",
-                 facts.remedy(acls ? Remedy::sync_acls : Remedy::enable_acls));
+                 facts.remedy(acls ? remedies::sync_acls : remedies::enable_acls));
   const auto skipped = facts.uses_source() || !facts.held_access ? access.skipped : facts.held_access->skipped;
   for (const auto& line : skipped.withheld)
-    findings.add(Kind::acls_withheld, "", line,
+    findings.add(kinds::acls_withheld, "", line,
                  "Replace the range by single hosts at the source, or upgrade the destination.");
-  for (const auto& line : skipped.meaningless) findings.add(Kind::acls_skipped, "", line);
+  for (const auto& line : skipped.meaningless) findings.add(kinds::acls_skipped, "", line);
   if (!access.quotas.empty())
-    findings.add(quotas ? Kind::quotas_differ : Kind::quotas_unsynced, "", "client quotas differ between the clusters",
-                 facts.remedy(quotas ? Remedy::sync_quotas : Remedy::enable_quotas));
+    findings.add(quotas ? kinds::quotas_differ : kinds::quotas_unsynced, "",
+                 "client quotas differ between the clusters",
+                 facts.remedy(quotas ? remedies::sync_quotas : remedies::enable_quotas));
   if (!access.scram_users.empty())
-    findings.add(Kind::scram_users, "", "SCRAM users are missing at the destination",
+    findings.add(kinds::scram_users, "", "SCRAM users are missing at the destination",
                  "`mirrorpid status` lists them. Create them with kafka-configs.sh: passwords cannot be copied.");
-  for (const auto& remark : access.unchecked) findings.add(Kind::access_unchecked, "", remark);
-  if (quotas && !access.quota_refusal.empty()) findings.add(Kind::access_unchecked, "", access.quota_refusal);
+  for (const auto& remark : access.unchecked) findings.add(kinds::access_unchecked, "", remark);
+  if (quotas && !access.quota_refusal.empty()) findings.add(kinds::access_unchecked, "", access.quota_refusal);
 }
 
 void assess_reversal(const Facts& facts, const TopicFacts& topic, bool has_promoted, Collector& findings) {
@@ -246,48 +247,48 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, bool has_promo
       (facts.request.config.is_of_switch() || (has_promoted && standing_of(facts, topic) == Standing::copy)))
     return;
   if (const auto obstacle = reversal_obstacle(facts, topic))
-    return findings.add(Kind::irreversible, name, obstacle->message, obstacle->remedy);
+    return findings.add(kinds::irreversible, name, obstacle->message, obstacle->remedy);
   if (promoted && promoted->is_copied() && promoted->source_cluster_id == facts.destination.id)
-    findings.add(Kind::not_reversed, name, "it is the copy of a deleted topic");
+    findings.add(kinds::not_reversed, name, "it is the copy of a deleted topic");
   if (need == ReversalNeed::nothing) return;
   constexpr auto grant = "Grant the permissions of a mirror's destination there.";
   for (const auto& own : facts.own_topics)
     if (own.name == records_topic_name && own.side.permissions.lacks(Permission::write))
-      findings.add(Kind::irreversible, own.name, "`reverse` needs Write at the destination", grant);
+      findings.add(kinds::irreversible, own.name, "`reverse` needs Write at the destination", grant);
   if (is_fenced(topic.destination.config) && topic.destination.permissions.lacks(Permission::alter_configs))
-    findings.add(Kind::irreversible, name, "`reverse` needs AlterConfigs at the destination", grant);
+    findings.add(kinds::irreversible, name, "`reverse` needs AlterConfigs at the destination", grant);
   if (promoted->source_cluster_id != facts.destination.id)
-    findings.add(Kind::reversal_risk, name,
+    findings.add(kinds::reversal_risk, name,
                  fmt::format("it was promoted from cluster {}. The destination is a new or another cluster, {}",
                              promoted->source_cluster_id, facts.destination.id));
   if (need != ReversalNeed::comparison) return;
 
   if (has_deleted_log(topic))
-    findings.add(Kind::reversal_risk, name,
+    findings.add(kinds::reversal_risk, name,
                  "it was deleted and created again since the promotion, and the old source has the deleted topic's "
                  "records, so it needs --recopy");
   if (topic.has_diverged_range() && facts.request.recopies) {
-    const auto remedy = facts.remedy(Remedy::stop_applications);
+    const auto remedy = facts.remedy(remedies::stop_applications);
     if (topic.is_growing)
-      findings.add(Kind::irreversible, name, "producers still write to it at the destination", remedy);
+      findings.add(kinds::irreversible, name, "producers still write to it at the destination", remedy);
     if (const auto groups = facts.active_groups.by_topic.find(name); groups != facts.active_groups.by_topic.end())
-      findings.add(Kind::irreversible, name,
+      findings.add(kinds::irreversible, name,
                    fmt::format("these groups still read it at the destination: {}", fmt::join(groups->second, ", ")),
                    remedy);
   }
   if (std::ranges::any_of(topic.partitions, [](const PartitionFacts& one) { return one.lost_offset.has_value(); }))
-    findings.add(Kind::reversal_risk, name,
+    findings.add(kinds::reversal_risk, name,
                  "the old source has records that the promoted topic already lacked at the cutover",
                  topic.has_diverged_range() ? "--recopy deletes them, and --save-diverged does not save them."
                                             : "To keep them, the copy will not follow the log start.");
   if (std::ranges::any_of(topic.partitions, &PartitionFacts::lacks_beginning))
-    findings.add(Kind::reversal_risk, name,
+    findings.add(kinds::reversal_risk, name,
                  "the old source has deleted records that the promoted topic still has, so it needs --recopy");
   // Java clients before 4.x take MESSAGE_TOO_LARGE for a reason to split and resend a batch.
   constexpr std::chrono::milliseconds delivery_timeout = std::chrono::minutes(2);
   if (!facts.request.config.is_of_switch() && promoted->unfenced && !promoted->unfenced->has_acl &&
       is_fenced(topic.destination.config) && facts.timestamp < promoted->cutover.timestamp + delivery_timeout.count())
-    findings.add(Kind::reversal_risk, name,
+    findings.add(kinds::reversal_risk, name,
                  "producers at the old source may still be retrying records that the fence refused, and lifting it "
                  "would admit those",
                  "Stop them, or wait for their delivery.timeout.ms, two minutes by default.");
@@ -327,8 +328,8 @@ Findings assess(const Facts& facts) {
   assess_groups(facts, findings);
   assess_access(facts, findings);
   for (const auto& error : facts.errors) {
-    constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
-    findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
+    constexpr std::array of_causes{&kinds::retriable_error, &kinds::denied, &kinds::failed_check};
+    findings.add(*of_causes.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
   }
   assess_list_age(facts, findings);
   return findings.findings();

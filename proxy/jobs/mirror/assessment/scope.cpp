@@ -60,14 +60,10 @@ class Scope {
     }
     topic.partitions.resize(static_cast<std::size_t>(
         facts_.uses_source() && topic.source.exists() ? topic.topic.partitions : topic.topic.destination_partitions));
-    std::set<std::string> older;
     for (auto at = listings_.reports.lower_bound({copy, 0}); at != listings_.reports.end() && at->first.topic == copy;
-         ++at) {
+         ++at)
       if (at->first.partition < std::ssize(topic.partitions))
         topic.partitions[static_cast<std::size_t>(at->first.partition)].report = at->second;
-      older.insert(at->second.older_instances.begin(), at->second.older_instances.end());
-    }
-    if (!facts_.uses_source()) topic.older_instances.assign(older.begin(), older.end());
   }
 
   void find_unmatched() {

@@ -124,15 +124,15 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
   // A mirror copies a topic that was created since the promotion.
   if (!topic.destination.exists() && (!promoted || promoted->is_copied())) return std::nullopt;
   if (!promoted || !promoted->is_promoted())
-    return Obstacle{"it was not promoted to this command's source", facts.remedy(Remedy::check_direction)};
+    return Obstacle{"it was not promoted to this command's source", facts.remedy(remedies::check_direction)};
   if (promoted->is_released)
     return Obstacle{"it was released, so the destination still has the live topic", "Exclude it"};
   if (promoted->state == State::committed)
-    return Obstacle{"its promotion is unfinished", facts.remedy(Remedy::repeat_promotion)};
+    return Obstacle{"its promotion is unfinished", facts.remedy(remedies::repeat_promotion)};
   if (promoted->source_topic != topic.topic.name) return Obstacle{prefix_obstacle};
   // A topic that was recreated at the destination after a failback has only the deleted one's record to show that.
   if (is_superseded(*promoted, topic.destination.exists() && is_recreated(topic) ? topic.stored : record))
-    return Obstacle{"it has since been promoted to the destination", facts.remedy(Remedy::swap_direction)};
+    return Obstacle{"it has since been promoted to the destination", facts.remedy(remedies::swap_direction)};
   const bool is_outdated_copy = record && record->state == State::mirroring &&
                                 record->source_cluster_id == facts.source.id && has_deleted_log(topic);
   if (record && record->is_copied() && record->source_topic_id != topic.topic.id && !is_outdated_copy)
@@ -144,7 +144,7 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
       std::ranges::any_of(topic.partitions, has_records))
     return Obstacle{"it was promoted from cluster " + promoted->source_cluster_id + ", and cluster " +
                         facts.destination.id + " has other records under its name",
-                    facts.remedy(Remedy::check_destination)};
+                    facts.remedy(remedies::check_destination)};
   if (record && record->state == State::recopying && !facts.request.recopies)
     return Obstacle{"it is being recopied", "Repeat the command with --recopy"};
   const auto owner = fence_owner_in(topic.destination.config);

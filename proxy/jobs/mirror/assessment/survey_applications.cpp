@@ -40,7 +40,7 @@ Async<> survey_applications(SurveyPass& pass) {
   std::set<std::string> names;
   if (pass.purpose == Purpose::reverse) co_await compare_former_sources(pass);
   if (pass.purpose == Purpose::reverse && listed(pass.destination.metadata(), records_topic_name).partitions() == 0) {
-    auto records = records_topic(pass.destination, pass.config.name);
+    auto records = records_topic(pass.destination);
     co_await attempt(pass, records_topic_name, records.create(kafka::AdminMode::validate_only));
   }
   for (auto& topic : pass.facts.topics) {

@@ -47,10 +47,10 @@ Async<> find_instances(SurveyPass& pass, const Cohort& cohort, std::string group
   if (pass.has_groups) members = co_await pass.source.members(group);
   pass.member_counts[group] = members.size();
   for (auto* topic : cohort.topics) {
-    const auto& name = topic->topic.name;
-    topic->may_be_running =
-        std::ranges::any_of(members, [&](const auto& one) { return !one.topics || one.topics->contains(name); });
-    std::ranges::copy(older_instances(members, name), std::back_inserter(topic->older_instances));
+    const auto may_read = [topic](const auto& one) { return !one.topics || one.topics->contains(topic->topic.name); };
+    const auto is_foreign = [&](const auto& one) { return one.client_id != kafka::mirror_member_id && may_read(one); };
+    topic->may_be_running = std::ranges::any_of(members, may_read);
+    if (std::ranges::any_of(members, is_foreign)) topic->foreign_group = group;
   }
 }
 

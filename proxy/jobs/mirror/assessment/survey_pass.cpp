@@ -119,7 +119,7 @@ Async<> read_source(SurveyPass& pass) {
     throw std::invalid_argument(problem);
   auto probing = pass.source.topic_permissions(records_topic_name);
   auto looking = may_have_groups(pass.source);
-  pass.source_records = co_await load_records(pass.source, pass.config.name);
+  pass.source_records = co_await load_records(pass.source);
   const auto permissions = co_await probing;
   pass.has_groups = co_await looking;
   pass.facts.source = facts_of(pass.source);
@@ -131,7 +131,7 @@ Async<> run_pass(SurveyPass& pass) {
   co_await describe_own_topics(pass);
   ReportValues values;
   if (!is_offline(pass, records_topic_name)) {
-    pass.records = co_await load_records(pass.destination, pass.config.name);
+    pass.records = co_await load_records(pass.destination);
     if (pass.purpose != Purpose::preflight && pass.purpose != Purpose::reverse &&
         !is_offline(pass, "__mirrorpid_progress"))
       values = co_await load_reports(pass.destination);

@@ -42,7 +42,7 @@ class TopicRules {
     if (facts_.request.config.is_of_switch() &&
         (standing_ == Standing::former_source || standing_ == Standing::reversing ||
          standing_ == Standing::promoted_back))
-      add(Kind::no_standby, "the standby's is not a copy");
+      add(kinds::no_standby, "the standby's is not a copy");
     const bool is_copy = record_ && record_->is_copied() && standing_ != Standing::former_source;
     if (is_copy) assess_state();
     if (is_copy || is_copyable(standing_) || standing_ == Standing::former_source ||
@@ -55,19 +55,19 @@ class TopicRules {
   }
 
  private:
-  void add(Kind kind, const std::string& message, const std::string& remedy = {}) {
+  void add(const Kind& kind, const std::string& message, const std::string& remedy = {}) {
     findings_.add(kind, name_, message, remedy);
   }
-  void add(Kind kind, const std::string& message, Remedy remedy) { add(kind, message, facts_.remedy(remedy)); }
+  void add(const Kind& kind, const std::string& message, Remedy remedy) { add(kind, message, facts_.remedy(remedy)); }
 
   // Topics are often promoted a few at a time, which says nothing against the rest. A switch moves all at once.
-  Kind unless_others_are_copies(Kind all, Kind some) const {
+  const Kind& unless_others_are_copies(const Kind& all, const Kind& some) const {
     return has_copies_ && !facts_.request.config.is_of_switch() ? some : all;
   }
 
   // The preflight prints a whole command for each topic, and the others one sentence for all.
   std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, Remedy otherwise) const {
-    if (!facts_.request.config.topic_prefix.empty()) return facts_.remedy(Remedy::avoid_name);
+    if (!facts_.request.config.topic_prefix.empty()) return facts_.remedy(remedies::avoid_name);
     if (facts_.request.purpose != Purpose::preflight) return facts_.remedy(otherwise);
     return fmt::format("Exclude it, or make the old source a copy with `mirrorpid reverse {} {} {}{}`",
                        connection_options(from, "--from", "--source-config"),
@@ -76,60 +76,60 @@ class TopicRules {
   }
 
   void assess_standing() {
-    const auto make_copy = [this] { return reverse_remedy(facts_.source, facts_.destination, Remedy::make_copy); };
+    const auto make_copy = [this] { return reverse_remedy(facts_.source, facts_.destination, remedies::make_copy); };
     switch (standing_) {
       case Standing::unreadable:
-        return add(Kind::unreadable_record, "the topic record is damaged or from a later release",
+        return add(kinds::unreadable_record, "the topic record is damaged or from a later release",
                    "Upgrade mirrorpid.");
       case Standing::reversing:
-        return add(Kind::reversing, "`mirrorpid reverse` has not finished with it",
+        return add(kinds::reversing, "`mirrorpid reverse` has not finished with it",
                    record_->state == State::recopying ? "Unless that is still running, repeat it with --recopy."
                                                       : "Unless that is still running, repeat it.");
       case Standing::promoted_deleted:
-        return add(Kind::promoted_deleted, "it was promoted and then deleted", Remedy::discard_promotion);
+        return add(kinds::promoted_deleted, "it was promoted and then deleted", remedies::discard_promotion);
       case Standing::original:
-        return add(unless_others_are_copies(Kind::original, Kind::some_original),
+        return add(unless_others_are_copies(kinds::original, kinds::some_original),
                    "the destination has the original, and the source its copy",
-                   has_copies_ ? "Exclude it." : facts_.remedy(Remedy::swap_clusters));
+                   has_copies_ ? "Exclude it." : facts_.remedy(remedies::swap_clusters));
       case Standing::returning:
-        if (is_live_after_move(topic_.source.record)) return add(Kind::unreversed, unreversed_reason, make_copy());
-        return add(unless_others_are_copies(Kind::original, Kind::left_out), returning_reason,
+        if (is_live_after_move(topic_.source.record)) return add(kinds::unreversed, unreversed_reason, make_copy());
+        return add(unless_others_are_copies(kinds::original, kinds::left_out), returning_reason,
                    is_a_copy(topic_.source.record) ? "Exclude it, or name it to restore it." : "Exclude it.");
       case Standing::hidden:
-        return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
+        return add(kinds::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
       case Standing::missing:
         if (topic_.source.exists())
-          add(Kind::missing, "the destination has no copy, or it may not be described", Remedy::start_mirror);
+          add(kinds::missing, "the destination has no copy, or it may not be described", remedies::start_mirror);
         return;
       case Standing::former_source:
         return add(
-            record_ ? Kind::stale : Kind::former_source,
+            record_ ? kinds::stale : kinds::former_source,
             "at the destination it is the fenced source of an earlier promotion, and lacks all that was written since",
             make_copy());
       case Standing::unrecorded:
-        if (is_emptied_original()) return add(Kind::diverged, emptied_reason, Remedy::resolve_divergence);
+        if (is_emptied_original()) return add(kinds::diverged, emptied_reason, remedies::resolve_divergence);
         if (facts_.request.purpose == Purpose::failover && !has_settings_of_copy(topic_.destination.config))
-          return add(Kind::unrecorded, "it is not a copy, and stays as it is");
-        return add(Kind::unrecorded,
+          return add(kinds::unrecorded, "it is not a copy, and stays as it is");
+        return add(kinds::unrecorded,
                    "no readable topic record says that the destination topic is a copy of this source",
-                   Remedy::record_copy);
+                   remedies::record_copy);
       case Standing::promoted_back:
-        return add(Kind::stale, "it has since been promoted at the source, so the destination is stale", make_copy());
+        return add(kinds::stale, "it has since been promoted at the source, so the destination is stale", make_copy());
       case Standing::copied_back:
         if (facts_.uses_source() && is_listed_as_outgrown())
-          add(Kind::outgrown, outgrown_reason,
+          add(kinds::outgrown, outgrown_reason,
               "Both clusters have had writes. Stop the producers at one of them, and run `mirrorpid verify`.");
-        return add(unless_others_are_copies(Kind::copied_back, Kind::some_copied_back),
-                   "it was promoted, and is mirrored in the other direction", Remedy::swap_clusters);
+        return add(unless_others_are_copies(kinds::copied_back, kinds::some_copied_back),
+                   "it was promoted, and is mirrored in the other direction", remedies::swap_clusters);
       case Standing::promoted: return assess_promoted();
       case Standing::foreign_copy: return assess_foreign_copy();
       case Standing::orphan:
         if (topic_.source.permissions.is_hidden)
-          return add(Kind::hidden_source, "it has a copy, but may not be described at the source",
+          return add(kinds::hidden_source, "it has a copy, but may not be described at the source",
                      "Grant Describe, or exclude it.");
-        return add(Kind::deleted_source,
+        return add(kinds::deleted_source,
                    "it was deleted at the source, and a copy that followed its log start does not expire",
-                   Remedy::release_orphan);
+                   remedies::release_orphan);
       case Standing::copy: return;
     }
   }
@@ -155,7 +155,7 @@ class TopicRules {
     for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
       if (lacks_first_copy(*record_, static_cast<std::int32_t>(i), copied_end(i),
                            topic_.partitions[i].source_end.value_or(INT64_MAX)))
-        return add(Kind::incomplete, "its first copy is not finished, so it lacks more than the latest records",
+        return add(kinds::incomplete, "its first copy is not finished, so it lacks more than the latest records",
                    facts_.uses_source() ? "" : "Only the source has them.");
   }
 
@@ -178,27 +178,27 @@ class TopicRules {
 
   void assess_promoted() {
     if (record_->is_released && record_->state == State::promoted)
-      return add(Kind::released, "it was released, and a mirror copies it again only after it is deleted",
-                 Remedy::exclude_released);
+      return add(kinds::released, "it was released, and a mirror copies it again only after it is deleted",
+                 remedies::exclude_released);
     // The run that promoted the topic may have ended before it could fail for the missing records.
     if (facts_.request.purpose == Purpose::failover) assess_first_records();
     if (record_->state == State::committed)
-      add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
-          Remedy::finish_commit);
+      add(kinds::committed, "the topic is promoted, but its settings and ACLs may not be restored",
+          remedies::finish_commit);
     else if (!is_outgrown())
-      add(unless_others_are_copies(Kind::promoted, Kind::some_promoted),
+      add(unless_others_are_copies(kinds::promoted, kinds::some_promoted),
           fmt::format("it was promoted at {}, and nothing has been copied since",
                       past_time_text(record_->cutover.timestamp, facts_.timestamp)),
-          reverse_remedy(facts_.destination, facts_.source, Remedy::prepare_failback));
+          reverse_remedy(facts_.destination, facts_.source, remedies::prepare_failback));
     else if (facts_.uses_source())  // otherwise see assess_list()
-      add(Kind::outgrown, outgrown_reason, Remedy::discard_trial);
+      add(kinds::outgrown, outgrown_reason, remedies::discard_trial);
     if (!record_->is_sealed() || !topic_.source.exists()) return;
     const auto ends = topic_.partitions | std::views::transform(&PartitionFacts::source_end);
     if (!std::ranges::equal(ends, record_->cutover.offsets, [](auto end, auto offset) { return end == offset; }))
-      add(Kind::incomplete_promotion, "it was promoted or failed over, but the source does not end at the cutover",
+      add(kinds::incomplete_promotion, "it was promoted or failed over, but the source does not end at the cutover",
           "`mirrorpid reverse` lists the records that were not copied.");
     else if (facts_.request.fences && facts_.request.prepares && topic_.source.config.value(fence_key) != "0")
-      add(Kind::incomplete_promotion, "it was promoted or failed over, but the source is not fenced",
+      add(kinds::incomplete_promotion, "it was promoted or failed over, but the source is not fenced",
           "Run `mirrorpid reverse`.");
   }
 
@@ -208,23 +208,24 @@ class TopicRules {
     if (!record || !record->unrestored || is_fenced(config)) return;
     const std::string place = is_copy ? "at the destination, " : "at the source, ";
     for (const auto& [key, value] : *record->unrestored)
-      if (config.value(key) == value) add(Kind::unrestored, place + describe_unrestored(*record, key));
+      if (config.value(key) == value) add(kinds::unrestored, place + describe_unrestored(*record, key));
   }
 
   // A mirror takes over the copy of another cluster if the logs agree, as when the middle of a chain is removed.
   void assess_foreign_copy() {
     const auto origin = fmt::format("the destination has a copy from cluster {}", record_->source_cluster_id);
     if (!topic_.source.exists() || topic_.has_divergence())
-      return add(Kind::replaced_source,
+      return add(kinds::replaced_source,
                  fmt::format("{}. The source is a new or another cluster, {}, so this may be the only copy", origin,
                              facts_.source.id),
-                 Remedy::check_replaced_source);
+                 remedies::check_replaced_source);
     const auto existing = topic_.partitions | std::views::take(topic_.topic.destination_partitions);
     if (std::ranges::none_of(existing, &PartitionFacts::overlaps) &&
         !is_in_chain(*record_, {facts_.source.id, name_}, topic_.source.record))
-      return add(Kind::replaced_source, origin + ", and it has no record that the source has", Remedy::leave_to_owner);
-    add(Kind::foreign_copy, origin, Remedy::check_foreign_copy);
-    if (!record_->is_synced()) add(Kind::foreign_promotion, "it is being promoted as the copy of another cluster");
+      return add(kinds::replaced_source, origin + ", and it has no record that the source has",
+                 remedies::leave_to_owner);
+    add(kinds::foreign_copy, origin, remedies::check_foreign_copy);
+    if (!record_->is_synced()) add(kinds::foreign_promotion, "it is being promoted as the copy of another cluster");
   }
 
   void assess_state() {
@@ -232,33 +233,33 @@ class TopicRules {
         record_->replicas ? "partitions that are backfilled lack replicas" : "a compacted topic can have padding";
     const auto unfinished = std::string("the first copy is unfinished: records are missing, and ") + lack;
     if (record_->phase() == Phase::first_copy && facts_.request.purpose != Purpose::failover)
-      add(Kind::first_copy, unfinished, Remedy::finish_first_copy);
+      add(kinds::first_copy, unfinished, remedies::finish_first_copy);
     else if (record_->phase() == Phase::first_copy)
-      add(record_->state == State::replicating ? Kind::replicating : Kind::first_copy,
+      add(record_->state == State::replicating ? kinds::replicating : kinds::first_copy,
           unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
                                             "acks=all means one replica"
                                           : ""));
     else
       assess_first_records();
     if (record_->is_end_unconfirmed || (is_backfill(record_->state) && !facts_.uses_source()))
-      add(Kind::unconfirmed_end,
+      add(kinds::unconfirmed_end,
           "no mirror has compared the copy with its source since a backfill, so its last records may be at wrong "
           "offsets",
           "Run `mirrorpid verify` when the source responds.");
     if (record_->state == State::cancelling)
-      add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
-          Remedy::finish_cancellation);
+      add(kinds::promoting, "a promotion is being cancelled, and the source may refuse writes",
+          remedies::finish_cancellation);
     else if (record_->phase() == Phase::promoting)
-      add(Kind::promoting, "a promotion is unfinished, and the source may refuse writes",
-          record_->state == State::prepared ? Remedy::finish_prepared : Remedy::finish_promotion);
+      add(kinds::promoting, "a promotion is unfinished, and the source may refuse writes",
+          record_->state == State::prepared ? remedies::finish_prepared : remedies::finish_promotion);
     if (!topic_.may_be_running)
-      add(Kind::idle, std::string("no mirror is running, so new records and commits are not copied") +
-                          (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
+      add(kinds::idle, std::string("no mirror is running, so new records and commits are not copied") +
+                           (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
   }
 
   void assess_availability() {
     for (const auto index : unavailable_partitions(facts_, topic_.destination))
-      findings_.add(Kind::unavailable, to_string(TopicPartition{topic_.topic.destination_name, index}),
+      findings_.add(kinds::unavailable, to_string(TopicPartition{topic_.topic.destination_name, index}),
                     "the partition has no leader or too few replicas in sync at the destination, and refuses writes",
                     record_ && record_->replicas && record_->replicas->assignment.contains(index) && lacks_leader(index)
                         ? lost_replica_remedy
@@ -275,9 +276,9 @@ class TopicRules {
     const auto counts = fmt::format("{} partitions at the source, {} at the destination", source.metadata.partitions(),
                                     copy.metadata.partitions());
     if (copy.metadata.partitions() > source.metadata.partitions())
-      add(Kind::more_partitions, counts, Remedy::resolve_divergence);
+      add(kinds::more_partitions, counts, remedies::resolve_divergence);
     else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions() && !topic_.has_divergence())
-      add(Kind::fewer_partitions, counts, Remedy::start_mirror);
+      add(kinds::fewer_partitions, counts, remedies::start_mirror);
 
     const std::int64_t wanted = replication_factor_of(with_all_replicas(source.metadata, source.record));
     const std::int64_t replicas =
@@ -285,80 +286,81 @@ class TopicRules {
                       : std::min<std::int64_t>(facts_.request.config.replication_factor.value_or(INT16_MAX),
                                                std::ssize(facts_.destination.brokers));
     if (replicas < wanted)
-      add(Kind::weaker_copy,
+      add(kinds::weaker_copy,
           fmt::format("the replication factor is {} at the source and {} at the destination", wanted, replicas),
           "kafka-reassign-partitions.sh adds replicas.");
     const auto min_in_sync = number_of(real_config(source.config, source.record), min_in_sync_key, 1);
     const auto is_below = [&](std::int64_t in_sync) { return in_sync < std::min(min_in_sync, replicas); };
     const bool is_backfilled = record_ && record_->replicas;
     if (!is_backfilled && std::ranges::any_of(copy.metadata.in_sync_counts, is_below))
-      add(Kind::too_few_replicas, "the copy has fewer replicas in sync than the source's min.insync.replicas",
+      add(kinds::too_few_replicas, "the copy has fewer replicas in sync than the source's min.insync.replicas",
           "Start its brokers, or add replicas with kafka-reassign-partitions.sh.");
-    for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");
+    for (const auto& line : disputed_settings(source.config))
+      add(kinds::disputed_default, line, "Set it on the topic.");
     if (standing_ == Standing::copy && record_->state == State::mirroring && !topic_.has_divergence()) {
       const auto needed = desired_config(real_config(source.config, source.record), {Retention::source});
       if (const auto key = harmful_setting(config_changes(needed, copy.config), copy.config))
-        add(Kind::harmful_setting,
+        add(kinds::harmful_setting,
             fmt::format("{}={} at the destination would delete or change records", *key, copy.config.value(*key)),
             "A running mirror corrects that. Keep tools that manage topic settings away from copies.");
     }
     if (record_)
       for (const auto& [key, value] : delayed_retention(*record_, real_config(source.config, source.record)))
-        add(Kind::config_adjusted,
+        add(kinds::config_adjusted,
             fmt::format("the source has lowered {} within log_start_delay, so a promotion restores the earlier {}", key,
                         value));
     if (!topic_.config_refusal.empty())
-      add(Kind::config_refused, "the copy cannot be created or configured: " + topic_.config_refusal);
-    for (const auto& line : describe_adjustments(topic_.adjustments)) add(Kind::config_adjusted, line);
+      add(kinds::config_refused, "the copy cannot be created or configured: " + topic_.config_refusal);
+    for (const auto& line : describe_adjustments(topic_.adjustments)) add(kinds::config_adjusted, line);
   }
 
   void assess_partitions() {
     for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
       assess_partition(to_string(TopicPartition{name_, static_cast<std::int32_t>(i)}), topic_.partitions[i]);
-    for (const auto& instance : topic_.older_instances)
-      if (!facts_.request.is_forced)
-        findings_.add(Kind::older_instance, instance,
-                      "an instance of an older release would keep writing after a promotion",
-                      facts_.remedy(Remedy::stop_older_instance));
+    if (!topic_.foreign_group.empty())
+      add(kinds::foreign_group,
+          "the mirror's own group " + topic_.foreign_group +
+              " has an application's member at the source, whose partitions are not copied",
+          "Stop that member, and give the application another group");
   }
 
   void assess_partition(const std::string& name, const PartitionFacts& partition) {
     const auto& report = partition.report;
     if (!partition.divergence.empty() && standing_ != Standing::foreign_copy)
-      findings_.add(Kind::diverged, name, "it is not a copy: " + partition.divergence,
-                    facts_.remedy(Remedy::resolve_divergence));
+      findings_.add(kinds::diverged, name, "it is not a copy: " + partition.divergence,
+                    facts_.remedy(remedies::resolve_divergence));
     if (partition.lost_offset)
-      findings_.add(Kind::records_deleted, name, "the copy has lost records at its start that the source still has",
+      findings_.add(kinds::records_deleted, name, "the copy has lost records at its start that the source still has",
                     "`mirrorpid verify` gives the offsets. " + recopy_advice(settings_of(topic_)) + ".");
-    if (record_ && !partition.lag()) add(Kind::unknown_lag, "the lag is unknown");
+    if (record_ && !partition.lag()) add(kinds::unknown_lag, "the lag is unknown");
     // The remedy for divergence copies the whole topic again, and no waiting helps the partitions that the copy lacks.
     if (topic_.has_divergence()) return;
     assess_hold(name, partition);
     if (!topic_.destination.exists()) return;
 
     if (partition.progress == Progress::unknown && !report.problem.empty())
-      findings_.add(report.source_end < 0 ? Kind::stopped : Kind::blocked, name,
+      findings_.add(report.source_end < 0 ? kinds::stopped : kinds::blocked, name,
                     (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.problem);
     if (partition.has_long_transaction(facts_.timestamp))
-      findings_.add(Kind::long_transaction, name,
+      findings_.add(kinds::long_transaction, name,
                     "an open transaction at the source has held back the copy for over 5 minutes",
                     "Find it with kafka-transactions.sh. If it is that old, let it commit or abort it.");
     else if (partition.progress == Progress::in_transaction)
-      findings_.add(Kind::open_transaction, name, "records in and after an open transaction are copied when it ends");
+      findings_.add(kinds::open_transaction, name, "records in and after an open transaction are copied when it ends");
 
     const bool is_behind = partition.progress == Progress::behind;
     const auto holes = partition.hole_rates(facts_.timestamp);
     // A new mirror tries again, so that alone does not stop a promotion.
     if (!topic_.may_be_running && is_behind && report.is_stopped)
-      findings_.add(Kind::blocked, name, "the last mirror had stopped it: " + report.problem, report.remedy);
+      findings_.add(kinds::blocked, name, "the last mirror had stopped it: " + report.problem, report.remedy);
     if (!topic_.may_be_running && (is_behind || partition.progress == Progress::in_transaction))
-      add(Kind::not_running, "records are not copied, and no mirror is running for the topic", Remedy::start_mirror);
+      add(kinds::not_running, "records are not copied, and no mirror is running for the topic", remedies::start_mirror);
     else if (is_behind && !report.problem.empty())
-      findings_.add(report.is_stopped ? Kind::stopped : Kind::blocked, name, report.problem, report.remedy);
+      findings_.add(report.is_stopped ? kinds::stopped : kinds::blocked, name, report.problem, report.remedy);
     else if (topic_.may_be_running && facts_.uses_source() && holes && holes->falls_behind && partition.lag() != 0)
-      findings_.add(Kind::falling_behind, name, describe_excess(*holes), excess_remedy(*holes));
+      findings_.add(kinds::falling_behind, name, describe_excess(*holes), excess_remedy(*holes));
     else if (is_behind)
-      add(Kind::lagging, "the copy did not catch up within 10 s",
+      add(kinds::lagging, "the copy did not catch up within 10 s",
           "Wait for the mirror. Its log and status page show what limits it.");
   }
 
@@ -372,7 +374,7 @@ class TopicRules {
                          : is_failing ? "Remove the cause, or exclude its topic."
                                       : "Wait for the mirror. The offsets follow when it has copied that record.";
     if (partition.holding_ms)
-      findings_.add(Kind::offsets_held, name,
+      findings_.add(kinds::offsets_held, name,
                     fmt::format("its oldest record that is not copied has held back the groups' offsets for {} s",
                                 *partition.holding_ms / 1000),
                     remedy);
@@ -386,36 +388,36 @@ class TopicRules {
     const bool is_ours = record_ && !record_->is_synced() && record_->unfenced;
     if ((!owner.empty() && owner != fence_owner(facts_.destination.id, topic_.topic.destination_name)) ||
         (is_fenced(source.config) && !is_ours))
-      return add(Kind::source_fenced, "the source is fenced, or about to be, by a promotion to another cluster",
-                 facts_.remedy(Remedy::lift_foreign_fence));
+      return add(kinds::source_fenced, "the source is fenced, or about to be, by a promotion to another cluster",
+                 facts_.remedy(remedies::lift_foreign_fence));
     if (is_a_copy(source.record))
-      add(Kind::source_is_copy,
+      add(kinds::source_is_copy,
           fmt::format("the source is itself a copy, of cluster {}, where applications could go on writing",
                       source.record->source_cluster_id),
           "First promote it from there to the source, or fail over to the source.");
     else if (facts_.source.are_records_denied && topic_.fence.has_mirror_as_producer)
-      add(Kind::source_is_copy, "a mirror has written to it at the source, so that may be a copy itself",
+      add(kinds::source_is_copy, "a mirror has written to it at the source, so that may be a copy itself",
           "Grant Read on __mirrorpid_topics at the source.");
     if (!request.prepares && (!record_ || record_->state != State::prepared))
-      add(Kind::unpromotable, "it is not prepared", "Run `mirrorpid promote --prepare` first.");
+      add(kinds::unpromotable, "it is not prepared", "Run `mirrorpid promote --prepare` first.");
     if (record_ && !record_->mirror.group.empty() && record_->mirror.group != topic_.options.group)
-      add(Kind::unpromotable, "its mirror uses the group " + record_->mirror.group,
+      add(kinds::unpromotable, "its mirror uses the group " + record_->mirror.group,
           "Promote one mirror's topics at a time.");
     if (!request.fences)
-      return findings_.add(Kind::fence_risk, "",
+      return findings_.add(kinds::fence_risk, "",
                            "the source is not fenced, and what its producers write later is not copied",
                            "Stop them first.");
     if (!topic_.fence.refusal.empty())
-      add(Kind::unpromotable, fmt::format("it cannot be fenced{}: {}", is_switch ? "" : " (--no-fence does without)",
-                                          topic_.fence.refusal));
+      add(kinds::unpromotable, fmt::format("it cannot be fenced{}: {}", is_switch ? "" : " (--no-fence does without)",
+                                           topic_.fence.refusal));
     if (!topic_.fence.has_owner)
-      add(Kind::fence_risk,
+      add(kinds::fence_risk,
           fmt::format("the source refuses the setting {}, so the fence has no owner", fence_owner_key),
           "Promote it to no other cluster meanwhile.");
     if (is_switch) return;  // the instances keep the producers from meeting the fence
     for (const auto& id : topic_.fence.transactional_ids)
       findings_.add(
-          Kind::fence_risk, id,
+          kinds::fence_risk, id,
           "without an ACL in the fence, this transactional id hangs at the source if it begins a transaction later",
           "Stop its producer first.");
   }

@@ -20,7 +20,7 @@ Async<> require_settable(kafka::Client& destination, const GroupComparison& comp
     if (difference.destination < difference.source && there != listing.groups.end() && !there->is_empty)
       throw RetriableError(
           "group " + difference.group +
-          " has members at the destination, so its offsets cannot be set: " + text_of(Remedy::stop_members, origin));
+          " has members at the destination, so its offsets cannot be set: " + text_of(remedies::stop_members, origin));
   }
 }
 
@@ -56,7 +56,7 @@ Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
     co_return end;
   } catch (const DivergedError& error) {
     throw FatalError(to_string(link.name) + " is not a copy: " + error.what() + ". " +
-                     text_of(Remedy::resolve_divergence, clusters_.config.origin));
+                     text_of(remedies::resolve_divergence, clusters_.config.origin));
   }
 }
 
@@ -197,7 +197,7 @@ Async<> Drain::sync_final_groups(Applications applications) {
   for (const auto& [key, entry] : barrier_.store().entries())
     for (const auto& [name, gap] : entry.gaps)
       if (gap == Gap::overtaken && !settings_.contains(name) && awaited_.is_listed(name))
-        report_.warn(type_of(assessment::Kind::overtaken), {name},
+        report_.warn(assessment::kinds::overtaken, {name},
                      "the final group offsets have overtaken its records, so a failover could skip input",
                      "The standby is Ready again when the mirror has copied them");
   const auto topics = names();

@@ -13,6 +13,8 @@
 namespace proxy::cutover {
 namespace {
 
+namespace kinds = assessment::kinds;
+
 using assessment::Standing;
 
 bool needs_failover(const assessment::Facts& facts, const assessment::TopicFacts& topic) {
@@ -33,13 +35,13 @@ TopicRecord committed(TopicRecord record, std::int64_t timestamp, Live live) {
 
 class Failover final : public Operation {
  public:
-  Failover(Context& context, Live live, bool is_forced)
+  Failover(Context& context, Live live)
       : context_(context),
         live_(live),
-        request_{.config = context.config, .purpose = assessment::Purpose::failover, .is_forced = is_forced},
+        request_{.config = context.config, .purpose = assessment::Purpose::failover},
         report_(context.run.report),
         destination_(context.destination),
-        records_(destination_, context.config.name, context.run.id) {}
+        records_(destination_, context.run.id) {}
 
   Async<> plan() override {
     co_await destination_.connect(kafka::Use::write);
@@ -55,7 +57,7 @@ class Failover final : public Operation {
     if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
       fail_for_withheld_acls(report_);
     if (pending_.empty() && !report_.is_refused()) fail_if_lacking();
-    if (pending_.empty() && report_.findings.has(type_of(assessment::Kind::promoted)) && live_ == Live::copy)
+    if (pending_.empty() && report_.findings.has(kinds::promoted) && live_ == Live::copy)
       report_.advice =
           "These topics were promoted before, and the destination has none of the records that the source has got "
           "since. If that was a failover test, those records are missing.";
@@ -110,7 +112,7 @@ class Failover final : public Operation {
     report_incomplete_copies();
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
-    if (report_.findings.has(type_of(assessment::Kind::source_responds)))
+    if (report_.findings.has(kinds::source_responds))
       report_.advice += " If this is a test, do neither: see \"Failover tests\" in the manual.";
     if (live_ == Live::source) report_.advice = "Exclude the topics from their mirror, or stop it.";
     if (!left_out_.empty())
@@ -148,13 +150,12 @@ class Failover final : public Operation {
 
   // The plan cannot tell where a copy ends if a partition is offline or has records of applications. Its cutover can.
   void report_incomplete_copies() {
-    using enum assessment::Kind;
     for (auto& topic : facts_.topics)
       if (auto record = current_record(records_, topic.topic)) topic.destination.record = std::move(record);
     for (auto& finding : assess(facts_).with(Severity::warning)) {
-      if (!finding.is(type_of(incomplete))) continue;
+      if (!finding.is(kinds::incomplete)) continue;
       for (const auto& planned : report_.findings.all())
-        if (planned.is(type_of(incomplete)) || planned.is(type_of(first_copy)))
+        if (planned.is(kinds::incomplete) || planned.is(kinds::first_copy))
           for (const auto& topic : planned.subjects) finding.subjects.erase(topic);
       if (!finding.subjects.empty()) report_.findings.add(std::move(finding));
     }
@@ -169,7 +170,7 @@ class Failover final : public Operation {
   // A switch reports these itself, once its clients have moved.
   const Finding* find_lack() const {
     const auto& findings = report_.findings.all();
-    const auto lack = std::ranges::find_if(findings, assessment::fails_failover);
+    const auto lack = std::ranges::find_if(findings, &FindingType::fails_failover, &Finding::type);
     return lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch() ? nullptr : &*lack;
   }
 
@@ -183,17 +184,16 @@ class Failover final : public Operation {
 
   // What the assessment says about a lost source does not apply.
   void plan_release() {
-    using enum assessment::Kind;
-    constexpr std::array of_lost_source{source_responds, reread, leftover, unlisted, deselected, rewind};
+    constexpr std::array of_lost_source{&kinds::source_responds, &kinds::reread,     &kinds::leftover,
+                                        &kinds::unlisted,        &kinds::deselected, &kinds::rewind};
     for (auto& warning : report_.findings.take(Severity::warning))
-      if (std::ranges::none_of(of_lost_source, [&](auto kind) { return warning.is(type_of(kind)); }))
-        report_.findings.add(std::move(warning));
+      if (std::ranges::count(of_lost_source, warning.type) == 0) report_.findings.add(std::move(warning));
     report_.warn(found::data_loss, {},
                  "records that are not copied yet will be missing, and transactions may have arrived in part");
     for (const auto& topic : facts_.topics)
       if (const auto& record = topic.destination.record; record && record->phase() == TopicRecord::Phase::promoting)
-        report_.refuse(type_of(assessment::Kind::promoting), {topic.topic.name},
-                       "a promotion may have fenced its source", facts_.remedy(Remedy::finish_promotion));
+        report_.refuse(kinds::promoting, {topic.topic.name}, "a promotion may have fenced its source",
+                       facts_.remedy(remedies::finish_promotion));
   }
 
   std::vector<std::string> group_patterns() const {
@@ -206,8 +206,7 @@ class Failover final : public Operation {
   void defer_left_out() {
     for (auto& problem : report_.findings.take(Severity::problem)) {
       // The clients of a switch have nowhere else to go, and its command names what they lack.
-      const bool is_no_copy =
-          problem.is(type_of(assessment::Kind::stale)) || problem.is(type_of(assessment::Kind::reversing));
+      const bool is_no_copy = problem.is(kinds::stale) || problem.is(kinds::reversing);
       if (problem.is_left_out || (is_no_copy && context_.config.is_of_switch())) {
         left_out_.push_back(problem);
         problem.severity = Severity::warning;
@@ -247,12 +246,12 @@ class Failover final : public Operation {
 
 }  // namespace
 
-std::unique_ptr<Operation> make_failover(Context& context, bool is_forced) {
-  return std::make_unique<Failover>(context, Live::copy, is_forced);
+std::unique_ptr<Operation> make_failover(Context& context) {
+  return std::make_unique<Failover>(context, Live::copy);
 }
 
 std::unique_ptr<Operation> make_release(Context& context) {
-  return std::make_unique<Failover>(context, Live::source, false);
+  return std::make_unique<Failover>(context, Live::source);
 }
 
 }  // namespace proxy::cutover

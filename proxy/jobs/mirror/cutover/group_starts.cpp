@@ -135,7 +135,7 @@ void ConsumerRewinds::add_to(Report& report, const CopiedEnds& ends) const {
                           "--reset-offsets --to-earliest --execute`. A consumer that stores its own offsets must seek "
                           "back to the end of the copied records if it is past that, or to the beginning{}{}",
                           tool,
-                          report.findings.has(type_of(assessment::Kind::rewind))
+                          report.findings.has(assessment::kinds::rewind)
                               ? ". If a group also needs the command of `rewind`, run that one last"
                               : "",
                           destination_.cluster().advises_admin_file()

@@ -3,7 +3,6 @@
 #include "config/patterns.hpp"
 
 #include "proxy/jobs/copy/model/errors.hpp"
-#include "proxy/jobs/mirror/lifecycle/reports.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -13,14 +12,6 @@ bool may_copy(const kafka::GroupMember& member, const SelectedTopic& topic) {
 }
 
 }  // namespace
-
-Async<> require_no_older_instances(MirrorClusters& clusters, const Topics& topics) {
-  const auto members = co_await clusters.source.members(clusters.group);
-  for (const auto& topic : topics)
-    if (const auto older = older_instances(members, topic.name); !older.empty())
-      throw FatalError("an instance of an older release (" + older.front() + ") mirrors topic " + topic.name +
-                       " and would not stop. Stop or upgrade it");
-}
 
 Async<> StandIn::start_if_needed(const Topics& topics) {
   if (mirror_) {

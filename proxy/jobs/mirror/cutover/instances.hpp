@@ -4,9 +4,6 @@
 
 namespace proxy::cutover {
 
-// Throws FatalError if a member of the mirror's group ignores topic records and may be copying one of the topics.
-Async<> require_no_older_instances(MirrorClusters& clusters, const Topics& topics);
-
 // A mirror within the command's process. It joins the mirrors' group, so each partition still has one writer.
 class StandIn {
  public:

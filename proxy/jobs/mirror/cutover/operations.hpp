@@ -39,8 +39,7 @@ std::unique_ptr<Operation> make_promotion(Context& context, PromotionOptions opt
 
 std::unique_ptr<Operation> make_cancellation(Context& context);
 
-// `is_forced`: although an instance of an older release was last seen.
-std::unique_ptr<Operation> make_failover(Context& context, bool is_forced);
+std::unique_ptr<Operation> make_failover(Context& context);
 
 // A failover after which the source stays the live topic.
 std::unique_ptr<Operation> make_release(Context& context);

@@ -7,7 +7,7 @@
 namespace proxy::cutover {
 namespace {
 
-using assessment::Kind;
+namespace kinds = assessment::kinds;
 using assessment::Purpose;
 
 void report_topic(Report& report, const assessment::Facts& facts, const assessment::TopicFacts& topic) {
@@ -41,14 +41,14 @@ Async<assessment::Facts> assess_for(Context& context, assessment::Request reques
   }
   const auto findings = assess(*facts);
   // Without the records, every copy would pass for unrecorded.
-  if (!findings.has(type_of(Kind::own_topic_unavailable))) {
-    TopicRecords records(context.destination, context.config.name);
+  if (!findings.has(kinds::own_topic_unavailable)) {
+    TopicRecords records(context.destination);
     co_await read_records(records);
   }
-  if (!is_failover && findings.has(type_of(Kind::unmatched)) && !findings.has(type_of(Kind::replaced_source)) &&
+  if (!is_failover && findings.has(kinds::unmatched) && !findings.has(kinds::replaced_source) &&
       facts->selection.left_out.empty())
     throw FatalError(facts->selection.unmatched_message());
-  const auto is_passing = [](const Finding& one) { return one.is(type_of(Kind::retriable_error)); };
+  const auto is_passing = [](const Finding& one) { return one.is(kinds::retriable_error); };
   if (const auto stops = findings.with(Severity::problem); !stops.empty() && std::ranges::all_of(stops, is_passing))
     throw RetriableError(stops.front().text());
 

@@ -47,7 +47,7 @@ Preparation::Preparation(Context& context, PromotionOptions options, kafka::Send
       }) {}
 
 Async<> Preparation::make_plan() {
-  report_.advice = "Nothing was changed. " + text_of(Remedy::fail_over_if_lost, context_.config.origin);
+  report_.advice = "Nothing was changed. " + text_of(remedies::fail_over_if_lost, context_.config.origin);
   co_await source_.connect(kafka::Use::read);
   report_.advice.clear();
   co_await connect();
@@ -62,7 +62,7 @@ Async<> Preparation::connect() {
   auto& config = context_.config;
   co_await destination_.connect(kafka::Use::write);
   co_await destination_.refresh_metadata();
-  const auto stored = co_await load_records(destination_, config.name);
+  const auto stored = co_await load_records(destination_);
   std::vector<TopicRecord> copies;
   for (const auto& topic : select_recorded(config, stored, destination_.metadata()))
     if (const auto record = record_about(stored, topic.destination_name, topic.destination_id);

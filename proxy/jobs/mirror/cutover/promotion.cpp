@@ -96,10 +96,8 @@ class Promotion final : public Operation, private Preparation {
     co_await drain_->sync_final_groups(Applications::running);
 
     auto checking = for_each(all, [this](const Fence::Target& target) { return fence_.require_closed(target); });
-    auto members = require_no_older_instances(*clusters_, moving_);
     const auto final_ends = co_await fence_.transactions().stable_ends(all);
     co_await checking;
-    co_await members;
     if (final_ends != ends) throw RetriableError("the source still receives writes: stop its producers");
     const bool has_grown = co_await drain_->add_partitions();
     if (has_grown) throw RetriableError("a topic got more partitions meanwhile");

@@ -101,7 +101,7 @@ class Reversal final : public Operation {
     auto connecting = destination_.connect(kafka::Use::write);
     co_await source_.connect(kafka::Use::read);
     co_await connecting;
-    TopicRecords promotions(source_, context_.config.name);
+    TopicRecords promotions(source_);
     co_await read_records(promotions);
     clusters_.emplace(context_.config, source_, destination_, [] { return std::nullopt; }, run_.id);
     co_await step("preflight", "comparing the logs with their cutover offsets", &Reversal::survey);
@@ -109,7 +109,7 @@ class Reversal final : public Operation {
     Finding::Subjects diverged;
     for (const auto* topic : with(Action::recopy)) diverged.insert(topic->topic.name);
     if (!options_.recopies && !diverged.empty())
-      report_.warn(type_of(assessment::Kind::diverged), diverged, "it has diverged, and is not made a copy");
+      report_.warn(assessment::kinds::diverged, diverged, "it has diverged, and is not made a copy");
   }
 
   Async<> execute() override {
@@ -458,7 +458,7 @@ std::unique_ptr<Operation> make_reversal(Context& context, ReversalOptions optio
 Async<bool> is_destination_promoted(Context& context) {
   co_await context.source.connect(kafka::Use::read);
   co_await context.destination.connect(kafka::Use::read);
-  TopicRecords here(context.source, context.config.name), there(context.destination, context.config.name);
+  TopicRecords here(context.source), there(context.destination);
   co_await read_records(here);
   co_await read_records(there);
   co_await context.destination.refresh_metadata();

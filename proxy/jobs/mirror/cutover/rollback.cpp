@@ -108,9 +108,7 @@ class Rollback {
 class Cancellation final : public Operation {
  public:
   explicit Cancellation(Context& context)
-      : context_(context),
-        report_(context.run.report),
-        records_(context.destination, context.config.name, context.run.id) {}
+      : context_(context), report_(context.run.report), records_(context.destination, context.run.id) {}
 
   Async<> plan() override {
     co_await select();

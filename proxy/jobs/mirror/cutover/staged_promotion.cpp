@@ -25,11 +25,9 @@ Async<> StagedPromotion::prepare() {
 }
 
 Async<> StagedPromotion::find_urgent_topics() {
-  auto members = require_no_older_instances(*clusters_, moving_);
   co_await drain_->inspect_copies();
   auto noting = for_each(moving_, [this](const SelectedTopic& topic) { return note_if_urgent(topic); });
   co_await noting;
-  co_await members;
   if (!context_.config.acls) co_return;
   std::map<std::string, TopicRecord> copies;
   for (const auto& topic : moving_) copies.emplace(topic.destination_name, claim_->owned(topic.destination_name));

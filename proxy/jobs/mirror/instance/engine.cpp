@@ -28,8 +28,7 @@ Async<bool> sync_finally(MirrorClusters& clusters, Task& task, const CopiedParti
   const bool has_finished = co_await finishes_within(scheduler, timeout, sync_while_retriable(scheduler, task, copied));
   auto problem = task.problem().text;
   if (problem.empty() && !has_finished) problem = fmt::format("no response within {} s", timeout.count());
-  if (!problem.empty())
-    log::error(fmt::format("not all {} are synced: {}", what, problem), {{"mirror", clusters.config.name}});
+  if (!problem.empty()) log::error(fmt::format("not all {} are synced: {}", what, problem));
   co_return problem.empty();
 }
 
@@ -146,8 +145,7 @@ Async<bool> Engine::sync_groups_finally(const CopiedPartitions& copied, std::chr
   if (!missing.empty())
     log::error(
         fmt::format("these groups have no offset at the destination: {}. `mirrorpid status` says what holds them back",
-                    list_of(missing)),
-        {{"mirror", clusters_.config.name}});
+                    list_of(missing)));
   co_return is_synced&& missing.empty();
 }
 
@@ -166,8 +164,7 @@ Async<> Engine::end_abandoned_backfills() {
       return !one.topics || one.topics->contains(name);
     };
     if (std::ranges::none_of(members, has_topic))
-      ends.push_back(end_backfill(clusters_.destination, clusters_.records, clusters_.config.name, copy,
-                                  "no mirror selects the topic"));
+      ends.push_back(end_backfill(clusters_.destination, clusters_.records, copy, "no mirror selects the topic"));
   }
   for (auto& end : ends) {
     const bool has_ended = co_await finishes_within(clusters_.scheduler, backfill_stall_max, std::move(end));
@@ -177,7 +174,7 @@ Async<> Engine::end_abandoned_backfills() {
 
 Async<MirrorOutcome> Engine::copy_once() {
   MirrorProgress progress(clusters_, topics_, assignment_, *this);
-  CatchUp catch_up(progress, *this, clusters_.source, clusters_.config.name);
+  CatchUp catch_up(progress, *this, clusters_.source);
   const auto result = co_await catch_up.run();
   group_task_ = {};
   log_start_task_ = {};
@@ -194,9 +191,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   co_await finishes_within(clusters_.scheduler, 10s, review_gaps(3s));
   const auto gaps = barrier_.gaps();
   const auto overtaken = std::ranges::find(gaps, Gap::overtaken, &Gaps::value_type::second);
-  if (overtaken != gaps.end())
-    log::error("group offsets have overtaken the records of topic " + overtaken->first,
-               {{"mirror", clusters_.config.name}});
+  if (overtaken != gaps.end()) log::error("group offsets have overtaken the records of topic " + overtaken->first);
   if (!access_.problem().text.empty())
     throw FatalError("not all ACLs and quotas are synced: " + access_.problem().text);
   if (topics_.selection() && !topics_.selection()->unmatched.empty())
@@ -255,7 +250,7 @@ Async<bool> Engine::finish(MirrorOutcome outcome) {
       is_retired())
     co_return true;
   if (!is_member()) {
-    log::error(no_final_group_sync, {{"mirror", clusters_.config.name}});
+    log::error(no_final_group_sync);
     co_return false;
   }
   const auto copied = synced_partitions();
@@ -263,8 +258,7 @@ Async<bool> Engine::finish(MirrorOutcome outcome) {
     return !copied.contains(partition) && clusters_.records.may_change(clusters_.at_destination(partition).topic);
   });
   if (unknown > 0)
-    log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown),
-               {{"mirror", clusters_.config.name}});
+    log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown));
   const bool is_synced = co_await sync_groups_finally(copied, 1s, 15s);
   co_return is_synced&& unknown == 0;
 }
@@ -291,7 +285,6 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
     if (topic.gap != Gap::overtaken) status.lacking_topics.insert(name);
   status.is_list_outdated = list_.is_outdated();
   status.stuck_backfills = stuck_backfills_;
-  status.older_instances = reporter_.older_members();
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
     if (status.problem.empty()) status.problem = problem.text;
   if (status.problem.empty() && status.refused_topics > 0)

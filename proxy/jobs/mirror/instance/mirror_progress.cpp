@@ -49,8 +49,7 @@ Async<std::optional<std::int64_t>> MirrorProgress::inspect(TopicPartition partit
     co_return co_await inspect_copy(link);
   } catch (const DivergedError& error) {
     log::error("stopped " + to_string(partition) + ": " + error.what() + ". " +
-                   text_of(Remedy::resolve_divergence, clusters_.config.origin),
-               {{"mirror", clusters_.config.name}});
+               text_of(remedies::resolve_divergence, clusters_.config.origin));
     co_return std::nullopt;
   }
 }

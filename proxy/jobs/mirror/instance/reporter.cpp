@@ -11,15 +11,12 @@ Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assi
       assignment_(assignment),
       groups_(groups),
       stored_(stored),
-      topic_(report_topic(clusters.destination, clusters.config.name)),
+      topic_(report_topic(clusters.destination)),
       observed_at_(clusters.scheduler.timestamp()),
-      report_task_(run()),
-      member_task_(watch_members()) {}
+      report_task_(run()) {}
 
 void Reporter::note_rebalance() {
   rebalanced_at_ = clusters_.scheduler.now();
-  next_member_check_ = {};
-  changed_.notify();
 }
 
 // Many partitions are reported less often, which bounds the cost.
@@ -111,44 +108,6 @@ void Reporter::date_transactions(MirrorStatus& status) const {
   }
 }
 
-Async<> Reporter::watch_members() {
-  auto& scheduler = clusters_.scheduler;
-  for (;;) {
-    while (scheduler.now() < next_member_check_) co_await scheduler.wait(changed_, next_member_check_);
-    next_member_check_ = scheduler.now() + 2min;
-    is_checking_members_ = true;
-    bool is_settled = false;
-    try {
-      const auto members = co_await clusters_.source.members(clusters_.group);
-      observe_members(members);
-      is_settled = std::ranges::all_of(members, [](const auto& member) { return member.topics.has_value(); });
-    } catch (const kafka::Error& error) {
-      log::write(log::Level::debug, std::string("cannot describe the mirror's group: ") + error.what(), {});
-    }
-    if (!is_settled) next_member_check_ = std::min(next_member_check_, scheduler.now() + 10s);
-    is_checking_members_ = false;
-    changed_.notify();
-  }
-}
-
-void Reporter::observe_members(const std::vector<kafka::GroupMember>& members) {
-  constexpr std::chrono::milliseconds renewal_interval = 1h;
-  if (members.empty()) return;  // not even this instance: after an outage, the others may not have rejoined either
-  const auto now = clusters_.scheduler.timestamp();
-  auto before = std::exchange(topic_reports_, {});
-  older_members_.clear();
-  for (const auto& [name, topic] : topics_.topics()) {
-    const auto settings = topic.settings();
-    if (!settings) continue;
-    auto older = older_instances(members, name);
-    older_members_.insert(older.begin(), older.end());
-    auto& report = topic_reports_[topic.topic().destination_name] = std::move(before[topic.topic().destination_name]);
-    if (report.copy != settings->destination_id || report.known.older_instances != older ||
-        now - report.known.timestamp > renewal_interval.count())
-      report = {settings->destination_id, {now, -1, std::move(older)}};
-  }
-}
-
 Async<> Reporter::store() {
   if (clusters_.scheduler.now() < refused_until_) co_return;
   Async<bool> pending;  // one flush takes all of them
@@ -156,12 +115,6 @@ Async<> Reporter::store() {
     if (!report.is_stored)
       pending =
           topic_.put(report_key(clusters_.at_destination(partition)), partition_report(report.copy, report.known));
-  std::map<std::string, LastKnown> sent;  // the members may change meanwhile
-  for (const auto& [name, report] : topic_reports_) {
-    if (report.is_stored) continue;
-    pending = topic_.put(name, topic_report(report.copy, report.known.timestamp, report.known.older_instances));
-    sent[name] = report.known;
-  }
   if (pending.is_done()) co_return;
   try {
     const bool is_stored = co_await pending;
@@ -170,25 +123,15 @@ Async<> Reporter::store() {
       co_return;
     }
     for (auto& entry : partition_reports_) entry.second.is_stored = true;
-    for (auto& [name, report] : topic_reports_) report.is_stored = report.is_stored || sent[name] == report.known;
   } catch (const std::runtime_error& error) {
-    log_.write(log::Level::warn, std::string("cannot store the progress report: ") + error.what(),
-               {{"mirror", clusters_.config.name}});
+    log_.write(log::Level::warn, std::string("cannot store the progress report: ") + error.what(), {});
   }
-}
-
-Async<> Reporter::finish() {
-  auto& scheduler = clusters_.scheduler;
-  for (const auto deadline = scheduler.now() + 1s; is_checking_members_ && scheduler.now() < deadline;)
-    co_await scheduler.wait(changed_, deadline);
-  member_task_ = {};
-  observe_partitions(true);
-  co_await store();
 }
 
 Async<> Reporter::close() {
   report_task_ = {};
-  const bool has_finished = co_await finishes_within(clusters_.scheduler, 5s, finish());
+  observe_partitions(true);
+  const bool has_finished = co_await finishes_within(clusters_.scheduler, 5s, store());
   if (!has_finished) clusters_.warn("cannot store the last progress report: the destination does not respond");
 }
 

@@ -16,8 +16,6 @@ class Reporter {
   // Ends the task with a last report, within a few seconds.
   Async<> close();
 
-  // The instances of an older release that share a topic with this one.
-  const std::set<std::string>& older_members() const { return older_members_; }
   // Gives open transactions the time at which any instance first saw them.
   void date_transactions(MirrorStatus& status) const;
 
@@ -29,11 +27,8 @@ class Reporter {
   };
 
   Async<> run();
-  Async<> watch_members();
-  Async<> finish();
   void observe_partitions(bool renews);
   void observe_transaction(const TopicPartition& partition, const PartitionStatus& status, LastKnown& known) const;
-  void observe_members(const std::vector<kafka::GroupMember>& members);
   Async<> store();
 
   MirrorClusters& clusters_;
@@ -44,15 +39,10 @@ class Reporter {
   Scheduler::Time rebalanced_at_;
   InternalTopic topic_;
   std::map<TopicPartition, Report> partition_reports_;  // by source name
-  std::map<std::string, Report> topic_reports_;         // by destination name
-  std::set<std::string> older_members_;
   std::int64_t observed_at_;
   Scheduler::Time refused_until_;
-  Scheduler::Time next_member_check_ = Scheduler::Time::max();
-  bool is_checking_members_ = false;
-  Signal changed_;
   log::Limit log_;
-  Async<> report_task_, member_task_;
+  Async<> report_task_;
 };
 
 }  // namespace proxy

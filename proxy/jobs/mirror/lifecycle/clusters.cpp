@@ -70,9 +70,9 @@ void write_log(log::Level level, std::string_view message, log::Fields fields) {
     log::write(level, message, fields);
 }
 
-Async<> read_merges(kafka::Client& cluster, std::string mirror, InternalTopic::Table& table) {
+Async<> read_merges(kafka::Client& cluster, InternalTopic::Table& table) {
   const auto permissions = co_await cluster.topic_permissions(positions_topic_name);
-  InternalTopic topic(cluster, mirror, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
+  InternalTopic topic(cluster, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
   if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(table);
 }
 
@@ -99,12 +99,17 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       source(source_client),
       destination(destination_client),
       group(group_of(mirror, destination.metadata().cluster_id)),
-      records(destination, mirror.name, std::move(owner)),
-      source_records_(source, mirror.name),
+      records(destination, std::move(owner)),
+      source_records_(source),
       comparisons_(scheduler, mirror.memory_max),
-      context_{scheduler,    mirror.name,       region_of(source.metadata().cluster_id),
-               comparisons_, std::move(lease),  [this] { return scheduler.random(); },
-               write_log,    mirror.pipelining, mirror.origin},
+      context_{scheduler,
+               region_of(source.metadata().cluster_id),
+               comparisons_,
+               std::move(lease),
+               [this] { return scheduler.random(); },
+               write_log,
+               mirror.pipelining,
+               mirror.origin},
       subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
 
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
@@ -135,7 +140,7 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
 // Only a merge from the copy needs these, so they never keep a mirror from copying.
 Async<kafka::Nothing> MirrorClusters::read_source_merges() {
   try {
-    co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, config.name, source_merges_));
+    co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, source_merges_));
   } catch (const std::runtime_error& error) {
     log::debug("the merges into the source are not known", {{"reason", error.what()}});
   }

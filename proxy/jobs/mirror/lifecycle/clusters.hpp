@@ -40,7 +40,7 @@ class MirrorClusters {
   CopySteps source_steps(const SelectedTopic& topic) const;
   // In bytes. Limits the reads that are not replication.
   Semaphore& lookup_memory() { return comparisons_; }
-  void warn(const std::string& message) const { log::warn(message, {{"mirror", config.name}}); }
+  void warn(const std::string& message) const { log::warn(message); }
 
   const config::Mirror& config;
   Scheduler& scheduler;

@@ -1,14 +1,14 @@
 #include "proxy/jobs/mirror/lifecycle/gaps.hpp"
 
 #include <fmt/format.h>
-#include <boost/json.hpp>
 
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy {
 namespace {
 
-// No topic's name has a slash, so earlier releases never read these keys.
+// No topic's name has a slash, so these keys differ from those of the progress reports.
 constexpr const char* gap_prefix = "/gaps/";
 constexpr std::int64_t gap_version = 1;
 constexpr std::size_t gaps_per_entry = 1000;
@@ -25,18 +25,12 @@ std::string gap_text(const GapEntry& entry) {
                                                     {"topics", topics}});
 }
 
-std::optional<GapEntry> parse_gap_entry(const std::string& text) {
-  try {
-    const auto json = boost::json::parse(text);
-    if (json.at("version") != gap_version) return std::nullopt;
-    const auto field = [&](const char* key) { return std::string(json.at(key).as_string()); };
-    GapEntry entry{field("source_cluster_id"), field("prefix"), field("group"), json.at("timestamp").as_int64()};
-    for (const auto& [name, gap] : json.at("topics").as_object())
-      entry.gaps[std::string(name)] = gap == "uncopied" ? Gap::uncopied : Gap::overtaken;
-    return entry;
-  } catch (const std::exception&) {
-    return std::nullopt;
-  }
+GapEntry read_gap_entry(const boost::json::value& json) {
+  GapEntry entry{field(json, "source_cluster_id"), field(json, "prefix"), field(json, "group"),
+                 field<std::int64_t>(json, "timestamp")};
+  for (const auto& [name, gap] : json.at("topics").as_object())
+    entry.gaps[std::string(name)] = gap == "uncopied" ? Gap::uncopied : Gap::overtaken;
+  return entry;
 }
 
 }  // namespace
@@ -44,7 +38,7 @@ std::optional<GapEntry> parse_gap_entry(const std::string& text) {
 GapEntries parse_gaps(const ReportValues& values) {
   GapEntries entries;
   for (auto at = values.lower_bound(gap_prefix); at != values.end() && at->first.starts_with(gap_prefix); ++at)
-    if (auto entry = parse_gap_entry(at->second)) entries.emplace(at->first, std::move(*entry));
+    if (auto entry = parse_object(at->second, read_gap_entry)) entries.emplace(at->first, std::move(*entry));
   return entries;
 }
 
@@ -58,9 +52,7 @@ Gaps selected_gaps(const GapEntries& entries, const config::Mirror& config) {
 }
 
 GapStore::GapStore(MirrorClusters& clusters)
-    : clusters_(clusters),
-      topic_(report_topic(clusters.destination, clusters.config.name)),
-      source_topic_(report_topic(clusters.source, clusters.config.name)) {}
+    : clusters_(clusters), topic_(report_topic(clusters.destination)), source_topic_(report_topic(clusters.source)) {}
 
 Async<Gaps> GapStore::inherited() {
   std::set<std::string> origins, live;

@@ -4,8 +4,8 @@
 
 namespace proxy {
 
-Async<StoredRecords> load_records(kafka::Client& client, std::string mirror) {
-  TopicRecords records(client, std::move(mirror));
+Async<StoredRecords> load_records(kafka::Client& client) {
+  TopicRecords records(client);
   if (client.metadata().topics.contains(records_topic_name)) co_await records.refresh();
   co_return records.all();
 }
@@ -29,7 +29,7 @@ Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, 
   StoredRecords records;
   try {
     co_await destination.refresh_metadata();
-    records = co_await load_records(destination, config.name);
+    records = co_await load_records(destination);
   } catch (const std::runtime_error&) {
     co_return std::nullopt;
   }

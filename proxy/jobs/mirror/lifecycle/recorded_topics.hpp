@@ -6,7 +6,7 @@
 namespace proxy {
 
 // None if the client's metadata does not list the records' topic, or if they may not be read.
-Async<StoredRecords> load_records(kafka::Client& client, std::string mirror);
+Async<StoredRecords> load_records(kafka::Client& client);
 
 // The destination topics that have a record under their name, and whose source name the mirror selects. Those that the
 // metadata does not list have no partitions.

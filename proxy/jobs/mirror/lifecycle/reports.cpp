@@ -2,23 +2,33 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
-
 #include "proxy/base/log.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy {
 namespace {
 
 constexpr std::int64_t report_version = 1;
 
-// Releases up to 0.3 stored the remedy for a divergence at the end of `problem`, beginning with one of these.
-void separate_released_remedy(LastKnown& known) {
-  const auto at = std::min(known.problem.find(". The destination may have the only copy"),
-                           known.problem.find(". To copy the topic again"));
-  if (at == std::string::npos) return;
-  known.remedy = known.problem.substr(at + 2);
-  known.problem.resize(at);
+std::optional<LastKnown> read_report(const boost::json::value& json) {
+  using Groups = std::set<std::string>;
+  LastKnown known{.timestamp = field<std::int64_t>(json, "timestamp"),
+                  .source_end = optional_field<std::int64_t>(json, "source_end", -1),
+                  .reached_timestamp = optional_field<std::int64_t>(json, "reached_timestamp"),
+                  .problem = optional_field(json, "problem"),
+                  .is_stopped = optional_field<bool>(json, "stopped"),
+                  .remedy = optional_field(json, "remedy"),
+                  .reread = std::max<std::int64_t>(optional_field<std::int64_t>(json, "reread"), 0),
+                  .is_stuck = optional_field<bool>(json, "stuck"),
+                  .missing_groups = optional_field<Groups>(json, "missing_groups"),
+                  .held_groups = optional_field<Groups>(json, "held_groups"),
+                  .stable_at = std::max<std::int64_t>(optional_field<std::int64_t>(json, "stable_at"), 0),
+                  .awaited_offset = optional_field<std::int64_t>(json, "awaited_offset", -1)};
+  if (const auto* holes = json.as_object().if_contains("holes"))
+    known.holes = {field<double>(*holes, "source"), field<double>(*holes, "destination"),
+                   field<bool>(*holes, "falls_behind"), field<bool>(*holes, "pipelining")};
+  if (known.timestamp < 0 || known.reached_timestamp < 0 || known.source_end < -1) return std::nullopt;
+  return known;
 }
 
 }  // namespace
@@ -27,37 +37,10 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
                                       mapping::TopicId copy) {
   const auto found = values.find(key);
   if (found == values.end()) return std::nullopt;
-  try {
-    const auto json = boost::json::parse(found->second);
-    if (json.at("version") != report_version || std::string(json.at("topic_id").as_string()) != copy.text())
-      return std::nullopt;
-    LastKnown known{json.at("timestamp").as_int64()};
-    for (const auto& [name, value] : json.as_object()) {
-      if (name == "source_end") known.source_end = value.as_int64();
-      if (name == "reached_timestamp") known.reached_timestamp = value.as_int64();
-      if (name == "reread") known.reread = std::max<std::int64_t>(value.as_int64(), 0);
-      if (name == "problem") known.problem = value.as_string();
-      if (name == "remedy") known.remedy = value.as_string();
-      if (name == "stopped") known.is_stopped = value.as_bool();
-      if (name == "stuck") known.is_stuck = value.as_bool();
-      if (name == "missing_groups")
-        for (const auto& group : value.as_array()) known.missing_groups.emplace(group.as_string());
-      if (name == "held_groups")
-        for (const auto& group : value.as_array()) known.held_groups.emplace(group.as_string());
-      if (name == "stable_at") known.stable_at = std::max<std::int64_t>(value.as_int64(), 0);
-      if (name == "awaited_offset") known.awaited_offset = value.as_int64();
-      if (name == "holes")
-        known.holes = {value.at("source").to_number<double>(), value.at("destination").to_number<double>(),
-                       value.at("falls_behind").as_bool(), value.at("pipelining").as_bool()};
-      if (name == "older_instances")
-        for (const auto& instance : value.as_array()) known.older_instances.emplace_back(instance.as_string());
-    }
-    if (known.timestamp < 0 || known.reached_timestamp < 0 || known.source_end < -1) return std::nullopt;
-    if (known.remedy.empty()) separate_released_remedy(known);
-    return known;
-  } catch (const std::exception&) {
-    return std::nullopt;
-  }
+  const auto known = parse_object(found->second, [&](const boost::json::value& json) {
+    return field(json, "topic_id") == copy.text() ? read_report(json) : std::nullopt;
+  });
+  return known.value_or(std::nullopt);
 }
 
 std::string report_key(const TopicPartition& partition) {
@@ -77,10 +60,8 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   if (known.reread > 0) json["reread"] = known.reread;
   if (known.is_stopped) json["stopped"] = true;
   if (known.is_stuck) json["stuck"] = true;
-  if (!known.missing_groups.empty())
-    json["missing_groups"] = boost::json::array(known.missing_groups.begin(), known.missing_groups.end());
-  if (!known.held_groups.empty())
-    json["held_groups"] = boost::json::array(known.held_groups.begin(), known.held_groups.end());
+  if (!known.missing_groups.empty()) json["missing_groups"] = boost::json::value_from(known.missing_groups);
+  if (!known.held_groups.empty()) json["held_groups"] = boost::json::value_from(known.held_groups);
   if (known.stable_at > 0) json["stable_at"] = known.stable_at;
   if (known.awaited_offset >= 0) json["awaited_offset"] = known.awaited_offset;
   if (const auto& holes = known.holes)
@@ -91,48 +72,21 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   return boost::json::serialize(json);
 }
 
-std::string topic_report(mapping::TopicId copy, std::int64_t timestamp, const std::vector<std::string>& older) {
-  return boost::json::serialize(
-      boost::json::object{{"version", report_version},
-                          {"topic_id", copy.text()},
-                          {"timestamp", timestamp},
-                          {"older_instances", boost::json::array(older.begin(), older.end())}});
-}
-
 std::map<TopicPartition, LastKnown> parse_reports(const std::map<std::string, std::string>& values,
                                                   const kafka::Metadata& destination) {
   std::map<TopicPartition, LastKnown> all;
-  for (const auto& [name, topic] : destination.topics) {
-    const auto of_topic = parse_report(values, name, topic.id).value_or(LastKnown());
-    for (TopicPartition partition{name, 0}; partition.partition < topic.partitions(); ++partition.partition) {
-      const auto known = parse_report(values, report_key(partition), topic.id);
-      if (!known && of_topic.older_instances.empty()) continue;
-      all.emplace(partition, known.value_or(of_topic)).first->second.older_instances = of_topic.older_instances;
-    }
-  }
+  for (const auto& [name, topic] : destination.topics)
+    for (TopicPartition partition{name, 0}; partition.partition < topic.partitions(); ++partition.partition)
+      if (auto known = parse_report(values, report_key(partition), topic.id)) all.emplace(partition, std::move(*known));
   return all;
 }
 
 Async<ReportValues> load_reports(kafka::Client& destination) {
   co_await destination.refresh_metadata();
-  auto topic = report_topic(destination, "mirror");
+  auto topic = report_topic(destination);
   InternalTopic::Table table;
   co_await topic.update(table);
   co_return std::move(table.values);
-}
-
-std::vector<std::string> older_instances(const std::vector<kafka::GroupMember>& members,
-                                         const std::string& source_topic) {
-  constexpr std::size_t listed_max = 10, id_size_max = 100;
-  std::set<std::string> older;
-  for (const auto& member : members) {
-    if (member.client_id == kafka::mirror_member_id || (member.topics && !member.topics->contains(source_topic)))
-      continue;
-    const auto host = member.host.substr(member.host.starts_with('/') ? 1 : 0);
-    if (older.size() < listed_max)
-      older.insert(log::printable(member.client_id.substr(0, id_size_max) + " at " + host));
-  }
-  return {older.begin(), older.end()};
 }
 
 }  // namespace proxy

@@ -6,11 +6,10 @@
 namespace proxy {
 
 struct LastKnown {
-  std::int64_t timestamp = 0;                     // `source_end` was the high watermark at this time or later
-  std::int64_t source_end = -1;                   // -1: the partition has stopped with unknown lag, or has no report
-  std::vector<std::string> older_instances = {};  // members of the mirror's group that ignore topic records
-  std::int64_t reached_timestamp = 0;             // as in PartitionStatus
-  std::string problem = {};                       // why the partition was blocked or stopped
+  std::int64_t timestamp = 0;          // `source_end` was the high watermark at this time or later
+  std::int64_t source_end = -1;        // -1: the partition has stopped with unknown lag, or has no report
+  std::int64_t reached_timestamp = 0;  // as in PartitionStatus
+  std::string problem = {};            // why the partition was blocked or stopped
   std::optional<HoleRates> holes = {};
   bool is_stopped = false;  // the instance does not try again
   std::string remedy = {};  // for the problem, as long as the source is alive
@@ -28,16 +27,10 @@ struct LastKnown {
 using ReportValues = std::map<std::string, std::string>;
 Async<ReportValues> load_reports(kafka::Client& destination);
 
-// The members that run an older release and may copy the topic, each as "CLIENT-ID at HOST".
-std::vector<std::string> older_instances(const std::vector<kafka::GroupMember>& members,
-                                         const std::string& source_topic);
-
 // ---- The stored form
 
 std::string report_key(const TopicPartition& partition);
 std::string partition_report(mapping::TopicId copy, const LastKnown& known);
-// Its key is the topic's name. It is separate because an older instance may own every partition.
-std::string topic_report(mapping::TopicId copy, std::int64_t timestamp, const std::vector<std::string>& older);
 std::optional<LastKnown> parse_report(const ReportValues& values, const std::string& key, mapping::TopicId copy);
 // Skips the reports that are malformed, of a later version, or about a deleted topic.
 std::map<TopicPartition, LastKnown> parse_reports(const std::map<std::string, std::string>& values,

@@ -1,14 +1,14 @@
 #include "proxy/jobs/mirror/lifecycle/safe_offsets.hpp"
 
 #include <fmt/format.h>
-#include <charconv>
 
+#include "proxy/base/number.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 
 namespace proxy {
 namespace {
 
-// Instead of an offset: the topic was promoted before the overtaking began. Release 0.7 reads it as zero.
+// Instead of an offset: the topic was promoted before the overtaking began.
 constexpr std::string_view moved_earlier = "moved";
 
 std::string safe_offset_key(const std::string& group, mapping::TopicId copy, std::int32_t partition) {
@@ -75,9 +75,7 @@ std::int64_t safe_offset(const ReportValues& values, const std::string& group, c
                          std::int32_t partition) {
   const auto found = values.find(safe_offset_key(group, record.destination_topic_id, partition));
   if (found == values.end()) return 0;
-  std::int64_t offset = found->second == moved_earlier && record.is_promoted() ? INT64_MAX : 0;
-  std::from_chars(found->second.data(), found->second.data() + found->second.size(), offset);
-  return offset;
+  return number_or<std::int64_t>(found->second, found->second == moved_earlier && record.is_promoted() ? INT64_MAX : 0);
 }
 
 Async<OffsetsByGroup> find_rewinds(kafka::Client& destination, const config::Mirror& config, const TopicList& list,

@@ -1,9 +1,9 @@
 #include "proxy/jobs/mirror/lifecycle/topic_list.hpp"
 
 #include <fmt/ranges.h>
-#include <boost/json.hpp>
 
 #include "codec/crc32c.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 
 namespace proxy {
@@ -13,17 +13,11 @@ constexpr std::int64_t list_version = 1;
 constexpr std::array<std::string_view, 8> listed_states{"starting", "mirrored", "refused",  "hidden",
                                                         "deleted",  "promoted", "outgrown", "deselected"};
 
-std::optional<ListEntry> parse_list_entry(const std::string& text) {
-  try {
-    const auto json = boost::json::parse(text);
-    const auto field = [&](const char* key) { return std::string(json.at(key).as_string()); };
-    const auto index = std::ranges::find(listed_states, field("state")) - listed_states.begin();
-    if (json.at("version") != list_version || index == std::ssize(listed_states)) return std::nullopt;
-    return ListEntry{field("mirror"), static_cast<ListEntry::State>(index), field("topic_id"),
-                     json.at("timestamp").as_int64()};
-  } catch (const std::exception&) {
-    return std::nullopt;
-  }
+ListEntry read_list_entry(const boost::json::value& json) {
+  const auto index = std::ranges::find(listed_states, field(json, "state")) - listed_states.begin();
+  if (index == std::ssize(listed_states)) throw std::out_of_range("state");
+  return {field(json, "mirror"), static_cast<ListEntry::State>(index), field(json, "topic_id"),
+          field<std::int64_t>(json, "timestamp")};
 }
 
 bool has_diverged_partition(const ReportValues& values, const std::string& copy, mapping::TopicId id) {
@@ -103,7 +97,7 @@ TopicList read_topic_list(const ReportValues& values, const StoredRecords& recor
   return list;
 }
 
-// No topic's name has a slash, so earlier releases never read these keys.
+// No topic's name has a slash, so these keys differ from those of the progress reports.
 std::string list_key_prefix(const std::string& source_id, const std::string& prefix) {
   return fmt::format("/topics/{}/{}/", source_id, prefix);
 }
@@ -119,7 +113,7 @@ std::string serialize(const ListEntry& entry) {
 ListEntries parse_list_entries(const ReportValues& values, const std::string& key_prefix) {
   ListEntries entries;
   for (auto at = values.lower_bound(key_prefix); at != values.end() && at->first.starts_with(key_prefix); ++at)
-    if (auto entry = parse_list_entry(at->second))
+    if (auto entry = parse_object(at->second, read_list_entry))
       entries.emplace(at->first.substr(key_prefix.size()), std::move(*entry));
   return entries;
 }

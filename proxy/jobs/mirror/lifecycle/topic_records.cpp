@@ -7,10 +7,10 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-TopicRecords::TopicRecords(kafka::Client& client, std::string mirror, std::string owner)
+TopicRecords::TopicRecords(kafka::Client& client, std::string owner)
     : scheduler_(client.scheduler()),
       owner_(std::move(owner)),
-      topic_(records_topic(client, std::move(mirror))),
+      topic_(records_topic(client)),
       refresh_(scheduler_, [this] { return read(); }),
       write_(scheduler_, [this] { return write(); }) {}
 

@@ -16,7 +16,7 @@ class TopicRecords {
   enum class Stored { yes, outdated, refused };
 
   // `owner` identifies the run of a command, and is empty for a mirror.
-  TopicRecords(kafka::Client& client, std::string mirror, std::string owner = {});
+  explicit TopicRecords(kafka::Client& client, std::string owner = {});
 
   // Reads the latest records. False: the cluster refuses that.
   Async<bool> refresh() { return refresh_(); }

@@ -12,7 +12,7 @@ std::string same_cluster_problem(const config::Mirror& config, const kafka::Meta
   return fmt::format(
       "the source and the destination both have the cluster id {}. {}. If two clusters were formatted with one id, "
       "format the new one with another",
-      source.cluster_id, text_of(Remedy::separate_clusters, config.origin));
+      source.cluster_id, text_of(remedies::separate_clusters, config.origin));
 }
 
 Async<Selection> fetch_selection(const config::Mirror& config, kafka::Client& source, kafka::Client& destination) {

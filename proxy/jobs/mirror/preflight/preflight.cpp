@@ -83,7 +83,7 @@ class MirrorCheck {
     for (const auto& topic : report_.selection.topics) topic_names_.insert(topic.name);
     for (const auto& name : report_.selection.reserved)
       report_.add(found::reserved, problem, {name}, "its name at the destination is reserved",
-                  text_of(Remedy::avoid_name, config_.origin));
+                  text_of(remedies::avoid_name, config_.origin));
     if (!same_cluster().empty()) report_.add(found::same_cluster, problem, {}, same_cluster());
   }
 
@@ -158,8 +158,7 @@ class MirrorCheck {
     std::vector<Async<kafka::Permissions>> pending;
     pending.reserve(topics.size());
     for (const auto make : topics)
-      pending.push_back(
-          permissions_to_own(destination_.client, destination_.acls, make(destination_.client, "").name()));
+      pending.push_back(permissions_to_own(destination_.client, destination_.acls, make(destination_.client).name()));
     const auto all = co_await gather(std::move(pending));
     const MissingAcls::Need need{
         config_.acls || config_.quotas ? problem : warning,
@@ -169,7 +168,7 @@ class MirrorCheck {
       destination_.acls.require(need, "--topic __mirrorpid_ --resource-pattern-type prefixed", permissions);
     for (std::size_t i = 0; i < topics.size(); ++i) {
       if (all[i].exists || all[i].lacks(Permission::create)) continue;
-      auto topic = topics[i](destination_.client, config_.name);
+      auto topic = topics[i](destination_.client);
       try {
         co_await topic.create(kafka::AdminMode::validate_only);
       } catch (const kafka::Error& error) {

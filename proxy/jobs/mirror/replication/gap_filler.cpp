@@ -87,9 +87,7 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
 
   if (start < from && from > initial)
     link.context.log(log::Level::warn, "deleted the rest of the copy, which the source has deleted too",
-                     {{"mirror", link.context.mirror},
-                      {"partition", to_string(link.name)},
-                      {"offsets", std::to_string(from - start)}});
+                     {{"partition", to_string(link.name)}, {"offsets", std::to_string(from - start)}});
   auto to = std::min(source_start, from + count_max * padding_batches_per_round);
   if (settings.is_source_compacted) to = std::min(to, initial);
   co_await fill_with_padding(writer, to, count_max);

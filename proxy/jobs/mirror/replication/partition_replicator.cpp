@@ -142,7 +142,7 @@ const char* PartitionReplicator::misplacement_risk() const {
 void PartitionReplicator::diverged(const DivergedError& error) {
   const auto* risk = misplacement_risk();
   progress_.diverged(std::string(risk == nullptr ? "" : risk) + error.what(),
-                     text_of(Remedy::resolve_divergence, link_.context.origin));
+                     text_of(remedies::resolve_divergence, link_.context.origin));
 }
 
 // Partitions that failed together retry together, and so share their requests.
@@ -247,7 +247,7 @@ DestinationWriter::Path PartitionReplicator::choose_path(const WritePlan& plan, 
     return replicated;
   if (!last_pipelined_ && !is_backfilled)
     link_.context.log(log::Level::info, "pipelining holes, because the partition would fall behind",
-                      {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
+                      {{"partition", to_string(link_.name)}});
   const bool continues = last_pipelined_ && last_pipelined_->offsets.to == write.from;
   last_pipelined_ = {
       {continues ? last_pipelined_->offsets.from : write.from, write.to}, destination_epoch_, scheduler_.now()};
@@ -304,9 +304,7 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   const auto target = std::min(start, write_limit());
   if (constexpr std::int64_t noticeable = 1'000'000; target - writer_->end() > noticeable)
     link_.context.log(log::Level::info, "advancing the copy to the source's log start offset",
-                      {{"mirror", link_.context.mirror},
-                       {"partition", to_string(link_.name)},
-                       {"offsets", std::to_string(target - writer_->end())}});
+                      {{"partition", to_string(link_.name)}, {"offsets", std::to_string(target - writer_->end())}});
   const auto deletable_at = scheduler_.now() + link_.settings->log_start_delay;
   // Records without a timestamp would expire with the padding's segment, unless a marker's timestamp rolls that.
   auto padded_end = target;

@@ -56,7 +56,7 @@ std::string Refusals::reason(const kafka::Error& error, std::int64_t offset) con
 }
 
 std::optional<Remedy> Refusals::remedy() const {
-  return marker_reason_.empty() ? std::optional(Remedy::try_destination) : std::nullopt;
+  return marker_reason_.empty() ? std::optional(remedies::try_destination) : std::nullopt;
 }
 
 }  // namespace proxy

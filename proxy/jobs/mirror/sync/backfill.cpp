@@ -96,7 +96,7 @@ Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kaf
     if (std::ranges::count(caught_up, false) == 0) co_return replicating;
   }
   if (obstacle.empty()) co_return backfilling;
-  warn_of_early_end(clusters_.config.name, topic_.name, obstacle);
+  warn_of_early_end(topic_.name, obstacle);
   co_return replicating;
 }
 

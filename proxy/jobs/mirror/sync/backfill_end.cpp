@@ -28,15 +28,14 @@ Async<bool> is_record_current(kafka::Client& destination, std::string copy, mapp
 
 }  // namespace
 
-void warn_of_early_end(const std::string& mirror, const std::string& topic, std::string_view reason) {
-  log::warn(fmt::format("topic {}: the backfill ends early, because {}", topic, reason), {{"mirror", mirror}});
+void warn_of_early_end(const std::string& topic, std::string_view reason) {
+  log::warn(fmt::format("topic {}: the backfill ends early, because {}", topic, reason));
 }
 
 // Waits for `backfill_request_age_max` before it adds the followers, because two kinds of request of other instances
 // may still be in flight. A reassignment would remove the followers again. And once min.insync.replicas is above 1, the
 // broker would refuse the markers of a backfill's write but take its records.
-Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string mirror, std::string copy,
-                     std::string reason) {
+Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string copy, std::string reason) {
   auto& scheduler = destination.scheduler();
   for (std::optional<Scheduler::Time> safe_at;; co_await scheduler.sleep(1s)) {
     co_await records.refresh();
@@ -46,7 +45,7 @@ Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::str
     if (!is_current) co_return;
     auto next = State::replicating;
     if (record->state == State::backfilling) {
-      warn_of_early_end(mirror, record->source_topic, reason);
+      warn_of_early_end(record->source_topic, reason);
     } else {
       if (!safe_at) safe_at = scheduler.now() + backfill_request_age_max;
       if (scheduler.now() < *safe_at) continue;
@@ -60,7 +59,7 @@ Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::str
     if (stored == TopicRecords::Stored::refused)
       throw RetriableError("its topic record is refused: " + records.refusal());
     if (stored == TopicRecords::Stored::yes && next == State::mirroring)
-      log::info("backfill", {{"mirror", mirror}, {"topic", record->source_topic}, {"phase", "done"}});
+      log::info("backfill", {{"topic", record->source_topic}, {"phase", "done"}});
   }
 }
 
@@ -123,11 +122,10 @@ Async<> BackfillWatch::watch(std::string copy, TopicRecord record) {
       (waited > replicating_max || (waited > backfill_stall_max && (lacks_leader || ends_.has_failed(name))))) {
     if (stuck_.insert(copy).second)
       log::warn(fmt::format("topic {}: its backfill cannot end, because its replicas do not get in sync. {}", copy,
-                            lacks_leader ? lost_replica_remedy : "Check its brokers, and their replication throttles"),
-                {{"mirror", config_.name}});
+                            lacks_leader ? lost_replica_remedy : "Check its brokers, and their replication throttles"));
   }
   if (waited > (is_writing ? Scheduler::Duration(backfill_stall_max) : replicating_patience))
-    ends_.start(name, [&] { return end_backfill(destination_, records_, config_.name, copy, "it does not advance"); });
+    ends_.start(name, [&] { return end_backfill(destination_, records_, copy, "it does not advance"); });
 }
 
 }  // namespace proxy

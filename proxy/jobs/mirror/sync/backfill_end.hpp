@@ -16,11 +16,10 @@ inline bool is_backfill(TopicRecord::State state) {
   return state == TopicRecord::State::backfilling || state == TopicRecord::State::replicating;
 }
 
-void warn_of_early_end(const std::string& mirror, const std::string& topic, std::string_view reason);
+void warn_of_early_end(const std::string& topic, std::string_view reason);
 
 // Gives a copy its replicas back. Returns when enough are in sync, and at once if the copy has no backfill.
-Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string mirror, std::string copy,
-                     std::string reason);
+Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string copy, std::string reason);
 
 // Ends the destination's backfills that nobody works on, whichever mirror has begun them: their source does not
 // respond, or their topic was deleted or excluded.
@@ -30,7 +29,7 @@ class BackfillWatch {
 
   // It keeps the copies in `stuck` that lack replicas for a reason that needs the operator.
   BackfillWatch(const config::Mirror& config, kafka::Client& destination, Stuck& stuck)
-      : config_(config), destination_(destination), stuck_(stuck), records_(destination, config.name) {}
+      : config_(config), destination_(destination), stuck_(stuck), records_(destination) {}
 
   // Runs until it is cancelled.
   Async<> run();
@@ -50,7 +49,7 @@ class BackfillWatch {
   Stuck& stuck_;
   TopicRecords records_;
   std::map<std::string, Watched> watched_;  // by copy
-  ItemTasks ends_{destination_.scheduler(), config_.name};
+  ItemTasks ends_{destination_.scheduler()};
 };
 
 }  // namespace proxy

@@ -45,8 +45,7 @@ Async<> ConfigSync::alter(kafka::Configs desired, kafka::Configs fallbacks, kafk
     clusters_.warn("topic " + topic_.name + ": " + describe_ignored(ignored));
     for (const auto& [key, value] : ignored) adjustments_.add({key, value, {}});
   }
-  log::info("updated the topic's configuration at the destination",
-            {{"mirror", clusters_.config.name}, {"topic", topic_.destination_name}});
+  log::info("updated the topic's configuration at the destination", {{"topic", topic_.destination_name}});
 }
 
 void ConfigSync::reconsider() {

@@ -1,8 +1,6 @@
 #include "proxy/jobs/mirror/sync/delayed_deletions.hpp"
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
-
+#include "proxy/jobs/copy/records/json_fields.hpp"
 #include "proxy/jobs/mirror/lifecycle/reports.hpp"
 
 namespace proxy {
@@ -21,17 +19,14 @@ std::string serialize_deletions(mapping::TopicId copy, const DelayedOffset& star
 
 // Empty if the text is malformed, of a later version, or about a deleted copy.
 DelayedOffset parse_deletions(const std::string& text, mapping::TopicId copy) {
-  try {
-    const auto json = boost::json::parse(text);
-    if (json.at("version") != deletions_version || std::string(json.at("topic_id").as_string()) != copy.text())
-      return {};
+  const auto read = [&](const boost::json::value& json) {
     DelayedOffset start;
-    for (const auto& one : json.at("source_starts").as_array())
-      start.seen.push_back({one.at("timestamp").as_int64(), one.at("offset").as_int64()});
+    if (field(json, "topic_id") == copy.text())
+      for (const auto& one : json.at("source_starts").as_array())
+        start.seen.push_back({one.at("timestamp").as_int64(), one.at("offset").as_int64()});
     return start;
-  } catch (const std::exception&) {
-    return {};
-  }
+  };
+  return parse_object(text, read).value_or(DelayedOffset());
 }
 
 }  // namespace
@@ -48,7 +43,7 @@ std::int64_t DelayedOffset::update(std::int64_t offset, std::int64_t now, std::c
 
 DelayedDeletions::DelayedDeletions(MirrorClusters& clusters)
     : clusters_(clusters),
-      topic_(report_topic(clusters.destination, clusters.config.name)),
+      topic_(report_topic(clusters.destination)),
       read_(clusters.scheduler, [this] { return read(); }) {}
 
 Async<bool> DelayedDeletions::read() {
@@ -81,7 +76,7 @@ Async<std::int64_t> DelayedDeletions::due(TopicPartition partition, std::shared_
     } catch (const std::runtime_error& error) {
       thread_local log::Limit limit;
       limit.write(log::Level::warn, "cannot store the time of a deletion, so a restart extends log_start_delay",
-                  {{"mirror", clusters_.config.name}, {"reason", error.what()}});
+                  {{"reason", error.what()}});
     }
     entry.stored_at = now;
   }

@@ -133,15 +133,13 @@ Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, co
   co_return record.replicas ? State::backfilling : State::mirroring;
 }
 
-void log_first_copy(const MirrorClusters& clusters, const SelectedTopic& topic, std::optional<State> before,
-                    State after) {
+void log_first_copy(const SelectedTopic& topic, std::optional<State> before, State after) {
   const auto active = after == State::mirroring ? before.value_or(after) : after;
   if (before == after || (seed_phase(active) == SeedPhase::none && !is_backfill(active))) return;
   auto phase = to_string(after);
   if (after == State::seeding || after == State::backfilling) phase = "writing";
   if (after == State::mirroring) phase = "done";
-  log::info(is_backfill(active) ? "backfill" : "seeding",
-            {{"mirror", clusters.config.name}, {"topic", topic.name}, {"phase", std::string(phase)}});
+  log::info(is_backfill(active) ? "backfill" : "seeding", {{"topic", topic.name}, {"phase", std::string(phase)}});
 }
 
 }  // namespace proxy

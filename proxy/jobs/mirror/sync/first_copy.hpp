@@ -25,7 +25,6 @@ Async<TopicRecord::State> next_state(MirrorClusters& clusters, const SelectedTop
                                      bool is_overdue);
 
 // Logs the beginning of a phase of seeding or of a backfill, and the end of the last.
-void log_first_copy(const MirrorClusters& clusters, const SelectedTopic& topic,
-                    std::optional<TopicRecord::State> before, TopicRecord::State after);
+void log_first_copy(const SelectedTopic& topic, std::optional<TopicRecord::State> before, TopicRecord::State after);
 
 }  // namespace proxy

@@ -24,9 +24,9 @@ std::string group_journal_key(const std::string& group, const TopicPartition& pa
 GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier& barrier)
     : clusters_(clusters),
       barrier_(barrier),
-      journal_(journal_topic(clusters.destination, clusters.config.name)),
+      journal_(journal_topic(clusters.destination)),
       journal_table_(clusters.scheduler, [this] { return read_journal(); }),
-      tasks_(clusters.scheduler, clusters.config.name) {}
+      tasks_(clusters.scheduler) {}
 
 Async<> GroupSync::run(std::function<CopiedPartitions()> copied) {
   while (!clusters_.config.groups.empty()) {

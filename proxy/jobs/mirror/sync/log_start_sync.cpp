@@ -142,11 +142,9 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   note_held(before);
   if (!is_early) co_return;
   deleted_within_retention_ += static_cast<std::uint64_t>(before - copy_start);
-  log_.write(log::Level::info, "deleted records within their retention, as the source did",
-             {{"mirror", clusters_.config.name},
-              {"partition", to_string(partition)},
-              {"from", std::to_string(copy_start)},
-              {"to", std::to_string(before)}});
+  log_.write(
+      log::Level::info, "deleted records within their retention, as the source did",
+      {{"partition", to_string(partition)}, {"from", std::to_string(copy_start)}, {"to", std::to_string(before)}});
 }
 
 Async<> LogStartSync::delete_records(const TopicPartition& partition, const CopiedPartition& copy,

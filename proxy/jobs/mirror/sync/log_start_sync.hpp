@@ -16,7 +16,7 @@ class LogStartSync {
         barrier_(barrier),
         budget_(clusters.scheduler),
         delayed_(clusters),
-        tasks_(clusters.scheduler, clusters.config.name) {}
+        tasks_(clusters.scheduler) {}
 
   // Runs until it is cancelled.
   Async<> run(std::function<CopiedPartitions()> copied);

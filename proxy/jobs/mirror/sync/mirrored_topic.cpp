@@ -31,9 +31,7 @@ bool is_refusal(const kafka::Error& error) {
   return !error.is_retriable() && !error.is_authorization_failure() && error.code() != Code::offset_out_of_range;
 }
 
-// An instance of release 0.2 in the group keeps changing two of the settings back, which must not hold up the phases.
-bool has_phase_settings(SeedPhase phase, kafka::Configs changes) {
-  changes.erase("retention.ms");
+bool has_phase_settings(SeedPhase phase, const kafka::Configs& changes) {
   return phase == SeedPhase::none || changes.size() == (phase == SeedPhase::writing ? changes.count("segment.ms") : 0);
 }
 
@@ -73,7 +71,7 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
     state_ = State::pending;
   } catch (const DivergedError& error) {
     enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}. {}",
-                                     error.what(), text_of(Remedy::resolve_divergence, clusters_.config.origin)));
+                                     error.what(), text_of(remedies::resolve_divergence, clusters_.config.origin)));
   } catch (const FatalError& error) {
     enter(State::refused, std::string("not copied: ") + error.what());
   } catch (const kafka::Error& error) {
@@ -86,8 +84,7 @@ void MirroredTopic::enter(State state, const std::string& reason) {
   state_ = state;
   if (std::exchange(reason_, reason) == reason || reason.empty()) return;
   const bool is_fault = state == State::frozen || state == State::refused;
-  log::write(is_fault ? log::Level::error : log::Level::info, "topic " + topic_.name + ": " + reason,
-             {{"mirror", clusters_.config.name}});
+  log::write(is_fault ? log::Level::error : log::Level::info, "topic " + topic_.name + ": " + reason, {});
 }
 
 Async<MirroredTopic::State> MirroredTopic::synchronize() {
@@ -99,7 +96,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   if (topic_.destination_partitions > topic_.partitions)
     throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source. {}",
                                  topic_.destination_partitions, topic_.partitions,
-                                 text_of(Remedy::resolve_divergence, clusters_.config.origin)));
+                                 text_of(remedies::resolve_divergence, clusters_.config.origin)));
   auto probing = clusters_.destination.topic_permissions(topic_.destination_name);
   auto asking = clusters_.destination.platform_features();
   const auto source = co_await describe_source();
@@ -184,7 +181,7 @@ Async<> MirroredTopic::end_hopeless_backfill(const TopicRecord& record) {
                             (topic_.destination_partitions > topic_.partitions || is_source_recreated(record, topic_));
   if (!is_recreated && (record.state != TopicRecord::State::backfilling || !backfill_.is_stalled())) co_return;
   if (settings_) settings_->backfilled.clear();
-  auto ending = end_backfill(clusters_.destination, records_, clusters_.config.name, topic_.destination_name,
+  auto ending = end_backfill(clusters_.destination, records_, topic_.destination_name,
                              is_recreated ? "the source topic was recreated" : "a partition does not advance");
   co_await ending;
   phase_ = TopicRecord::State::mirroring;
@@ -199,7 +196,7 @@ Async<std::optional<MirroredTopic::State>> MirroredTopic::check_lineage(const ka
   if (verdict == LoopCheck::Verdict::passes) co_return std::nullopt;
   settings_.reset();
   if (verdict == LoopCheck::Verdict::returns && is_live_after_move(source_record_))
-    throw FatalError(fmt::format("{}. {}", unreversed_reason, text_of(Remedy::make_copy, clusters_.config.origin)));
+    throw FatalError(fmt::format("{}. {}", unreversed_reason, text_of(remedies::make_copy, clusters_.config.origin)));
   co_return verdict == LoopCheck::Verdict::returns ? State::left_out : State::pending;
 }
 
@@ -249,9 +246,8 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source, Retention retent
   const auto created = co_await pending;
   topic_.destination_id = created.id;
   topic_.destination_partitions = created.partitions();
-  log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
-                                                   {"topic", topic_.destination_name},
-                                                   {"partitions", std::to_string(topic_.partitions)}});
+  log::info("created a topic at the destination",
+            {{"topic", topic_.destination_name}, {"partitions", std::to_string(topic_.partitions)}});
   if (const auto replicas = replication_factor_of(created); replicas < replication_factor_of(original))
     clusters_.warn(fmt::format("topic {}: the copy has {} replicas, and the source {}", topic_.name, replicas,
                                replication_factor_of(original)));
@@ -283,7 +279,7 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   const bool has_begun = co_await check_copy(clusters_, topic_, settings_for(source, destination), find_owned_);
   const auto updated = has_begun ? in_state(record, next) : record;
   if (!keeper_.is_settled(updated)) co_await keeper_.store(updated);
-  log_first_copy(clusters_, topic_, record.state, updated.state);
+  log_first_copy(topic_, record.state, updated.state);
   if (updated.state != record.state) phase_began_at_ = clusters_.scheduler.now();
   keeper_.settle(updated);
   co_await alter(source, destination);
@@ -298,7 +294,7 @@ Async<> MirroredTopic::advance_backfill(const kafka::TopicConfig& destination) {
   if (next == record.state) co_return;
   const auto updated = in_state(record, next);
   co_await keeper_.store(updated);
-  log_first_copy(clusters_, topic_, record.state, next);
+  log_first_copy(topic_, record.state, next);
   keeper_.settle(updated);
 }
 
@@ -307,9 +303,8 @@ Async<> MirroredTopic::add_partitions() {
   const bool has_added = co_await pending;
   topic_.destination_partitions = topic_.partitions;
   if (has_added)
-    log::info("added partitions at the destination", {{"mirror", clusters_.config.name},
-                                                      {"topic", topic_.destination_name},
-                                                      {"partitions", std::to_string(topic_.partitions)}});
+    log::info("added partitions at the destination",
+              {{"topic", topic_.destination_name}, {"partitions", std::to_string(topic_.partitions)}});
 }
 
 Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {

@@ -29,10 +29,8 @@ Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::option
   }
   if (returns_to(target, clusters_.config, topic_, record)) co_return Verdict::returns;
   if (is_a_copy(record) && topic_.destination_partitions == 0)
-    log::info("copying a topic that is itself a copy", {{"mirror", clusters_.config.name},
-                                                        {"topic", topic_.name},
-                                                        {"of_cluster", record->source_cluster_id},
-                                                        {"of_topic", record->source_topic}});
+    log::info("copying a topic that is itself a copy",
+              {{"topic", topic_.name}, {"of_cluster", record->source_cluster_id}, {"of_topic", record->source_topic}});
   co_return Verdict::passes;
 }
 

@@ -87,12 +87,12 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
   } catch (const DivergedError&) {
     throw FatalError(fmt::format(
         "it is the copy of cluster {}, and the source is a new or another cluster, {}, with other records. {}",
-        stored->source_cluster_id, source_id, text_of(Remedy::check_replaced_source, clusters.config.origin)));
+        stored->source_cluster_id, source_id, text_of(remedies::check_replaced_source, clusters.config.origin)));
   }
   const bool has_records = std::count(overlaps.begin(), overlaps.end(), true) > 0;
   if (has_records || is_in_chain(*stored, {source_id, topic.name}, source_record)) co_return;
   throw FatalError(fmt::format("it is the copy of cluster {}, and has no record that the source has. {}",
-                               stored->source_cluster_id, text_of(Remedy::leave_to_owner, clusters.config.origin)));
+                               stored->source_cluster_id, text_of(remedies::leave_to_owner, clusters.config.origin)));
 }
 
 Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {
@@ -109,7 +109,7 @@ Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& t
   throw FatalError(fmt::format(
       "{}. {}",
       found.contains(foreign) ? "the topic at the destination has other records, and is not a copy" : emptied_reason,
-      text_of(Remedy::resolve_divergence, clusters.config.origin)));
+      text_of(remedies::resolve_divergence, clusters.config.origin)));
 }
 
 }  // namespace proxy

@@ -162,7 +162,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
                        ". Allow the record, or start at `earliest`");
     record.is_adopted = true;  // without a stored record, seeding could not be resumed either
     settled_record_ = is_stored ? planned : record;
-    log_first_copy(clusters_, topic_, std::nullopt, settled_record_->state);
+    log_first_copy(topic_, std::nullopt, settled_record_->state);
   }
   record_ = settled_record_.value_or(record);
 }
@@ -212,8 +212,7 @@ Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& 
   for (std::size_t i = 0; i < record.start_offsets.size(); ++i)
     record.initial_offsets[i] = std::max(record.initial_offsets[i], record.start_offsets[i]);
   if (!record.start_offsets.empty())
-    log::info("the copy begins late, without the source's history",
-              {{"mirror", clusters_.config.name}, {"topic", topic_.name}});
+    log::info("the copy begins late, without the source's history", {{"topic", topic_.name}});
 }
 
 void RecordKeeper::note_options() {

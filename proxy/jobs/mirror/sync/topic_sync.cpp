@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 constexpr int listings_to_confirm = 3;
 
 TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
-    : clusters_(clusters), find_owned_(std::move(find_owned)), tasks_(clusters.scheduler, clusters.config.name) {}
+    : clusters_(clusters), find_owned_(std::move(find_owned)), tasks_(clusters.scheduler) {}
 
 Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
   auto& scheduler = clusters_.scheduler;
@@ -42,11 +42,10 @@ Async<> TopicSync::start_round() {
   auto selection = co_await fetch_selection(clusters_.config, clusters_.source, clusters_.destination);
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
     log::warn("the source has no topic to copy that matches",
-              {{"mirror", clusters_.config.name}, {"topics", fmt::format("{}", fmt::join(selection.unmatched, ", "))}});
+              {{"topics", fmt::format("{}", fmt::join(selection.unmatched, ", "))}});
   if (!selection_ || selection_->reserved != selection.reserved)
     for (const auto& name : selection.reserved)
-      log::error("topic " + name + ": left out: its name at the destination is reserved; choose another prefix",
-                 {{"mirror", clusters_.config.name}});
+      log::error("topic " + name + ": left out: its name at the destination is reserved; choose another prefix");
   if (!selection_ || selection_->left_out != selection.left_out)
     for (const auto& name : selection.left_out)
       clusters_.warn(fmt::format("topic {} is left out: {}. Name it to copy it, or exclude it", name, left_out_reason));
@@ -87,8 +86,7 @@ Async<> TopicSync::find_hidden_topics() {
   }
   for (const auto& name : hidden)
     if (!hidden_.contains(name))
-      log::error("topic " + name + " has a copy, but may not be described at the source. Grant Read, or exclude it",
-                 {{"mirror", clusters_.config.name}});
+      log::error("topic " + name + " has a copy, but may not be described at the source. Grant Read, or exclude it");
   hidden_ = std::move(hidden);
   deleted_ = std::move(deleted);
 }

@@ -49,14 +49,6 @@ Async<Verdict> run_trial(const config::Mirror& config, kafka::Client& destinatio
   co_return co_await run_plan(plan, destination, is_interrupted);
 }
 
-Verdict with_mirror_steps(const Verdict& verdict) {
-  if (verdict.results.empty()) return verdict;
-  Verdict untried;
-  for (const auto& experiment : experiments())
-    untried.results.push_back({experiment.step, Outcome::skipped, "only a mirror needs it"});
-  return combine(verdict, untried);
-}
-
 void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report) {
   if (verdict.has_failed(steps::markers) && report.marker_obstacle.empty())
     report.marker_obstacle = "markers have failed in the trial";

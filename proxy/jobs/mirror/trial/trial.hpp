@@ -10,10 +10,6 @@ namespace proxy::trial {
 Async<Verdict> run_trial(const config::Mirror& config, kafka::Client& destination,
                          std::function<bool()> is_interrupted);
 
-// Adds the mirror's steps that the verdict of another trial lacks, as skipped. Scripts look them up in the JSON of
-// `check --trial`, which up to release 0.9 has tried them for every file.
-Verdict with_mirror_steps(const Verdict& verdict);
-
 // Takes what has failed from the means with which the mirror's topics are estimated.
 void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report);
 

@@ -14,8 +14,8 @@ using Topics = std::map<std::string, ComparedTopic>;
 
 Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
                               std::vector<SelectedTopic> selected, Verdict& verdict) {
-  const auto records = co_await load_records(destination, config.name);
-  const auto source_records = co_await load_records(source, config.name);
+  const auto records = co_await load_records(destination);
+  const auto source_records = co_await load_records(source);
   std::erase_if(selected, [&](const SelectedTopic& topic) {
     const bool returns =
         topic.destination_partitions == 0 && returns_to({destination.metadata().cluster_id, {}}, config, topic,

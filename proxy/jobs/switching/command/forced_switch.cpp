@@ -146,7 +146,7 @@ class ForcedSwitch final : public cutover::Operation {
       report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
                      "Select it and repeat the command. " + deletion_advice(config::Origin::switching));
     for (auto& finding : report_.findings.take(Severity::warning)) {
-      if (assessment::fails_failover(finding)) finding.severity = Severity::problem;
+      if (finding.type->fails_failover) finding.severity = Severity::problem;
       if (!is_about_first_copy(finding)) report_.findings.add(std::move(finding));
     }
     if (!note_.stale.empty())
@@ -213,7 +213,7 @@ class ForcedSwitch final : public cutover::Operation {
 
   Async<> plan_failover() {
     cutover::Context context{run_, lost_.site().mirror, lost_.site().client, client_, nullptr};
-    const auto failover = cutover::make_failover(context, false);
+    const auto failover = cutover::make_failover(context);
     co_await failover->plan();
     if (report_.plan.empty() && report_.topics.empty() && !report_.is_refused())
       report_.refuse(found::no_copies, {target_.address()}, "has no copies");
@@ -244,7 +244,7 @@ class ForcedSwitch final : public cutover::Operation {
   }
 
   Async<> find_obsolete() {
-    TopicRecords records(client_, lost_.site().mirror.name);
+    TopicRecords records(client_);
     obsolete_ = co_await find_obsolete_copies(lost_, target_, records);
   }
 
@@ -276,7 +276,7 @@ class ForcedSwitch final : public cutover::Operation {
 
   // The records of the promoted topics have both ids, and the cutover offsets.
   Async<> describe_copies(mapping::Handover& handover) {
-    TopicRecords records(client_, lost_.site().mirror.name);
+    TopicRecords records(client_);
     co_await cutover::read_records(records);
     for (const auto& topic : select_recorded(lost_.site().mirror, records.all(), client_.metadata()))
       if (const auto record = cutover::current_record(records, topic);

@@ -55,7 +55,7 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
   const auto facts = co_await assessment::survey(request, active.site().client, standby.site().client, probe);
   const auto findings = assess(facts);
   for (const auto& finding : findings.all())
-    if (!finding.is(type_of(assessment::Kind::deleted_source))) report.findings.add(finding);  // see judge_standby()
+    if (!finding.is(assessment::kinds::deleted_source)) report.findings.add(finding);  // see judge_standby()
 }
 
 // A failover would have these consequences.
@@ -71,7 +71,7 @@ Async<> judge_standby(Command& command, State state, cutover::Report& report) {
     if (copy.cluster_id == standby.cluster_id()) deleted.insert(name);
   if (!deleted.empty())
     report.warn(found::source_deleted, deleted, "was deleted, and a failover would not serve the standby's copy",
-                text_of(Remedy::release_orphan, config::Origin::switching));
+                text_of(remedies::release_orphan, config::Origin::switching));
 }
 
 Async<> judge_former(Journals& journals, State state, cutover::Report& report) {

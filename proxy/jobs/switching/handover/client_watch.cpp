@@ -54,8 +54,7 @@ std::string name_of(const kafka::GroupMember& member, const kafka::Group& group)
 }
 
 bool InstanceReports::is_seen_whole() const {
-  return !instances.empty() && silent.empty() && seen.is_complete &&
-         std::ranges::none_of(instances, &Member::is_outdated);
+  return !instances.empty() && silent.empty() && seen.is_complete;
 }
 
 std::map<std::string, std::string> ClientFacts::unseen_members() const {
@@ -95,21 +94,18 @@ Async<InstanceReports> inquire(Journal& active) {
   co_await active.inquire();
   const auto began_at = scheduler.now();
   const auto has_answered = [&](const Member& one) { return one.report && one.inquiry == active.inquiry(); };
-  const auto is_settled = [&](const Member& one) {
-    return one.is_outdated() ? scheduler.now() > began_at + running_silence + 500ms : has_answered(one);
-  };
   InstanceReports reports;
   do {
     co_await scheduler.sleep(100ms);
     co_await active.read();
     reports.instances = only_instances(active.members(running_silence));
-  } while (!std::ranges::all_of(reports.instances, is_settled) && scheduler.now() < began_at + 30s);
+  } while (!std::ranges::all_of(reports.instances, has_answered) && scheduler.now() < began_at + 30s);
 
   for (const auto& instance : reports.instances) {
     const auto content = has_answered(instance) ? active.find(*instance.report) : std::nullopt;
     if (auto report = content ? parse_client_report(*content) : std::nullopt)
       reports.seen.merge(std::move(*report));
-    else if (!instance.is_outdated())
+    else
       reports.silent.insert(instance.name);
   }
   co_return reports;

@@ -43,7 +43,7 @@ Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(cons
     config.exclude.clear();
   }
   co_await client.refresh_metadata();
-  TopicRecords records(client, config.name);
+  TopicRecords records(client);
   co_await cutover::read_records(records);
   std::set<std::string> names;
   for (const auto& topic : select_recorded(config, records.all(), client.metadata()))
@@ -155,7 +155,7 @@ Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to, st
   auto& destination = to.site().client;
   cutover::Run run(journals_.scheduler(), conclusion_step_timeout, is_never_interrupted);
   cutover::Context context{run, from.site().mirror, from.site().client, destination, nullptr};
-  const auto failover = cutover::make_failover(context, true);
+  const auto failover = cutover::make_failover(context);
   std::string failure;
   try {
     co_await carry_out(*failover, run);

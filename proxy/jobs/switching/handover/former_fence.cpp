@@ -19,8 +19,8 @@ class FormerTopics {
   FormerTopics(Journals& journals, State state)
       : state_(std::move(state)),
         former_(journals.of(state_.former).site().client),
-        promotions_(journals.of(state_.active).site().client, journals.at(0).site().mirror.name),
-        reversals_(former_, journals.at(0).site().mirror.name) {}
+        promotions_(journals.of(state_.active).site().client),
+        reversals_(former_) {}
 
   Async<> read() {
     auto reading = cutover::read_records(promotions_);

@@ -32,7 +32,7 @@ Async<> add_abandoned(Journal& active, Journal& standby, ObsoleteCopies& obsolet
     return obsolete.contains(topic.name) || source.metadata().topic(topic.name).partitions() > 0;
   });
   if (topics.empty()) co_return;
-  const auto promotions = co_await load_records(source, active.site().mirror.name);
+  const auto promotions = co_await load_records(source);
   std::erase_if(topics, [&](const SelectedTopic& topic) {
     const auto record = promotions.contains(topic.name) ? promotions.at(topic.name) : std::nullopt;
     return !record || !record->is_promoted() || record->source_cluster_id != standby.cluster_id() ||
@@ -104,7 +104,7 @@ Async<GroupPartitions> find_obsolete_offsets(const Site& active, kafka::Client& 
 
   GroupPartitions obsolete;
   if (missing.empty()) co_return obsolete;
-  auto journal = journal_topic(standby, active.mirror.name);
+  auto journal = journal_topic(standby);
   InternalTopic::Table synced;
   co_await journal.update(synced);
   for (const auto& [group, offsets] : missing)

@@ -28,9 +28,7 @@ bool Caretaker::is_in_charge(const State& state) {
   const auto members = journal->members(takeover_silence);
   const auto precedes = [&](const Member& other) {
     if (!other.is_instance) return other.id == state.attempt.id && state.phase != Phase::idle;
-    // An earlier release would wait for a retired instance.
-    return !other.is_retired && !other.is_outdated() && other.id < self_.id &&
-           (self_.standby.empty() || !other.standby.empty());
+    return !other.is_retired && other.id < self_.id && (self_.standby.empty() || !other.standby.empty());
   };
   return std::ranges::count(members, self_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
 }

@@ -49,7 +49,7 @@ Async<> StandbyUpkeep::tend_copies(State state) {
   auto& active = journals_.of(state.active);
   auto next = successor(state);
   if (auto* standby = mirrored_standby(state)) {
-    if (records_cluster_ != standby->cluster_id()) records_.emplace(standby->site().client, active.site().mirror.name);
+    if (records_cluster_ != standby->cluster_id()) records_.emplace(standby->site().client);
     records_cluster_ = standby->cluster_id();
     const auto found = co_await find_obsolete_copies(active, *standby, *records_);
     std::erase_if(next.obsolete, [&](const auto& entry) {

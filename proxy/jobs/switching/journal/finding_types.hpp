@@ -14,7 +14,6 @@ inline constexpr FindingType no_replicas{"no_replicas"};
 inline constexpr FindingType replica_count{"replica_count"};
 inline constexpr FindingType replica_problem{"replica_problem", "instance {}: "};
 inline constexpr FindingType other_standby{"other_standby", "instance {}: "};
-inline constexpr FindingType old_replica{"old_replica", "instance {}: "};
 inline constexpr FindingType selection{"selection", "instance {}: "};
 inline constexpr FindingType replicas_running{"replicas_running", "instance {}: "};
 inline constexpr FindingType not_permitted{"not_permitted"};
@@ -47,7 +46,8 @@ inline constexpr FindingType share_group{"share_group", "share group {}: "};
 inline constexpr FindingType group_active{"group_active", "group {}: "};
 inline constexpr FindingType group_protocol{"group_protocol", "group {}: "};
 inline constexpr FindingType group_ahead{"group_ahead", "group {}: "};
-inline constexpr FindingType uncommitted{"uncommitted", "group {}: "};
+inline constexpr FindingType uncommitted{"uncommitted", "group {}: ", ". ",
+                                         "the groups may skip records or read them again"};
 inline constexpr FindingType subscription_unknown{"unchecked", "group {}: "};
 
 // What the instances see of the clients

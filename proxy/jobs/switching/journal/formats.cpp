@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <stdexcept>
 
 #include "codec/crc32c.hpp"
+#include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy::switching {
 namespace {
@@ -14,35 +14,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::int16_t format_version = 1;
-
-template <typename T>
-T field(const json::value& object, std::string_view key) {
-  return json::value_to<T>(object.at(key));
-}
-
-template <typename T>
-std::set<T> set_in(const json::value& object, std::string_view key) {
-  const auto values = field<std::vector<T>>(object, key);
-  return {values.begin(), values.end()};
-}
-
-// For a key that earlier releases do not write.
-template <typename T>
-T optional_field(const json::value& object, std::string_view key) {
-  return object.as_object().contains(key) ? field<T>(object, key) : T();
-}
-
-// Calls `read(object)`, which throws if a field is missing or has another type.
-template <typename Read>
-std::optional<std::invoke_result_t<Read, json::value>> parse_object(std::string_view text, Read read) {
-  try {
-    const auto value = json::parse(text);
-    if (field<std::int16_t>(value, "version") != format_version) return std::nullopt;
-    return read(value);
-  } catch (const std::exception&) {
-    return std::nullopt;
-  }
-}
 
 mapping::Term term_in(const json::value& object) {
   const mapping::Term term{field<std::int32_t>(object, "term")};
@@ -59,16 +30,14 @@ json::value to_json(const std::optional<Blob>& blob) {
 std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
   const auto* value = object.as_object().if_contains(key);
   if (value == nullptr || value->is_null()) return std::nullopt;
-  return Blob{term_in(*value), field<std::string>(*value, "name"), field<std::int32_t>(*value, "chunks"),
+  return Blob{term_in(*value), field(*value, "name"), field<std::int32_t>(*value, "chunks"),
               field<std::uint32_t>(*value, "crc32c")};
 }
 
-// The keys of a planned switch's groups are absent without one. Release 0.4 requires `deferred` and `carried`.
+// The keys of a planned switch's groups are absent without one.
 void add_groups(json::object& object, const Attempt& attempt) {
   if (const auto& groups = attempt.groups)
-    object["groups"] = {{"deferred", json::array()},
-                        {"carried", json::array()},
-                        {"revoking", json::value_from(groups->revoking)},
+    object["groups"] = {{"revoking", json::value_from(groups->revoking)},
                         {"settle_ms", groups->settle.count()},
                         {"awaited", json::value_from(groups->awaited)},
                         {"rebalance_due", groups->is_rebalance_due}};
@@ -84,25 +53,25 @@ void read_groups(const json::object& object, Attempt& attempt) {
                       std::chrono::milliseconds(optional_field<std::int32_t>(*groups, "settle_ms")),
                       optional_field<std::set<std::uint64_t>>(*groups, "awaited"),
                       optional_field<bool>(*groups, "rebalance_due")};
-  if (object.contains("late")) attempt.late_members = set_in<std::uint64_t>(object, "late");
+  if (object.contains("late")) attempt.late_members = field<std::set<std::uint64_t>>(object, "late");
   if (const auto* tally = object.if_contains("handover"))
     attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
-                        set_in<std::string>(*tally, "names")};
+                        field<std::set<std::string>>(*tally, "names")};
 }
 
 Attempt read_attempt(const json::value& value) {
   PausedProducers paused;
   if (value.as_object().contains("paused"))
-    for (const auto id : set_in<std::int64_t>(value, "paused")) paused.push_back({id});
-  Attempt attempt{field<std::string>(value, "id"),
-                  field<std::string>(value, "from"),
-                  field<std::string>(value, "to"),
+    for (const auto id : field<std::set<std::int64_t>>(value, "paused")) paused.push_back({id});
+  Attempt attempt{field(value, "id"),
+                  field(value, "from"),
+                  field(value, "to"),
                   field<std::int64_t>(value, "began_at"),
                   field<bool>(value, "failover"),
                   field<bool>(value, "may_be_fenced"),
                   blob_in(value, "fence"),
                   blob_in(value, "tables"),
-                  field<std::string>(value, "cancelled"),
+                  field(value, "cancelled"),
                   paused,
                   blob_in(value, "earlier_fence"),
                   optional_field<std::set<std::uint32_t>>(value, "unmoved")};
@@ -115,22 +84,21 @@ Attempt read_attempt(const json::value& value) {
 }
 
 State read_state(const json::value& value) {
-  const auto* phase = std::ranges::find(phase_names, field<std::string>(value, "phase"));
+  const auto* phase = std::ranges::find(phase_names, field(value, "phase"));
   if (phase == std::end(phase_names)) throw std::out_of_range("phase");
   State state{.rank = {term_in(value), field<std::int64_t>(value, "step")},
-              .first_cluster = field<std::string>(value, "first_cluster"),
-              .active = field<std::string>(value, "active"),
+              .first_cluster = field(value, "first_cluster"),
+              .active = field(value, "active"),
               .phase = static_cast<Phase>(phase - std::begin(phase_names)),
               .tables = blob_in(value, "tables"),
               .attempt = read_attempt(value.at("attempt")),
-              .former = field<std::string>(value, "former"),
+              .former = field(value, "former"),
               .is_former_fenced = field<bool>(value, "former_fenced")};
-  state.deployment = optional_field<std::string>(value, "deployment");
+  state.deployment = optional_field(value, "deployment");
   state.is_recent = optional_field<bool>(value, "recent");
   for (const auto& one : optional_field<json::array>(value, "obsolete"))
-    state.obsolete[field<std::string>(one, "topic")] = {field<std::string>(one, "cluster"),
-                                                        mapping::TopicId::parse(field<std::string>(one, "id")).value(),
-                                                        std::chrono::milliseconds(field<std::int64_t>(one, "age_ms"))};
+    state.obsolete[field(one, "topic")] = {field(one, "cluster"), mapping::TopicId::parse(field(one, "id")).value(),
+                                           std::chrono::milliseconds(field<std::int64_t>(one, "age_ms"))};
   if (!value.at("transaction_version").is_null())
     state.transaction_version = field<std::int16_t>(value, "transaction_version");
   const bool lacks_tables =
@@ -140,28 +108,28 @@ State read_state(const json::value& value) {
 }
 
 Member read_member(const json::value& value) {
-  Member member{field<std::string>(value, "id"),
+  Member member{field(value, "id"),
                 field<bool>(value, "replica"),
-                field<std::string>(value, "name"),
+                field(value, "name"),
                 field<std::int64_t>(value, "heartbeat"),
                 {term_in(value), field<std::int64_t>(value, "step")},
-                field<std::string>(value, "standby"),
+                field(value, "standby"),
                 field<std::vector<std::string>>(value, "problems"),
-                set_in<std::string>(value, "mechanisms"),
+                field<std::set<std::string>>(value, "mechanisms"),
                 field<bool>(value, "transaction_version_2"),
-                field<std::string>(value, "activity")};
+                field(value, "activity")};
   if (!value.as_object().contains("selection")) return member;
   member.problems = field<std::vector<std::string>>(value, "standby_problems");
-  member.selection = optional_field<std::string>(value, "topics");
+  member.selection = optional_field(value, "topics");
   member.lease = std::chrono::milliseconds(field<std::int32_t>(value, "lease_ms"));
-  member.inquiry = field<std::string>(value, "inquiry");
+  member.inquiry = field(value, "inquiry");
   member.report = blob_in(value, "report");
   using Hashes = std::set<std::uint64_t>;
   member.news = {optional_field<Hashes>(value, "held"), optional_field<Hashes>(value, "heard"),
                  optional_field<Hashes>(value, "left"), optional_field<Hashes>(value, "revoked")};
   member.is_retired = optional_field<bool>(value, "retired");
   member.faults = optional_field<std::vector<std::string>>(value, "faults");
-  member.logins = {optional_field<std::string>(value, "users"),
+  member.logins = {optional_field(value, "users"),
                    optional_field<std::map<std::string, std::string>>(value, "login_failures"),
                    optional_field<std::size_t>(value, "logins_untested")};
   return member;
@@ -170,17 +138,17 @@ Member read_member(const json::value& value) {
 Pairing read_pairing(const json::value& value) {
   Pairing pairing;
   for (const auto& one : value.at("clusters").as_array())
-    pairing.servers[field<std::string>(one, "id")] = set_in<std::string>(one, "bootstrap_servers");
+    pairing.servers[field(one, "id")] = field<std::set<std::string>>(one, "bootstrap_servers");
   return pairing;
 }
 
 ClientReport read_client_report(const json::value& value) {
   using Timeouts = std::map<std::uint64_t, std::int32_t>;
-  ClientReport report{set_in<std::uint64_t>(value, "members"), set_in<std::int64_t>(value, "producers"),
-                      field<bool>(value, "complete")};
+  ClientReport report{field<std::set<std::uint64_t>>(value, "members"),
+                      field<std::set<std::int64_t>>(value, "producers"), field<bool>(value, "complete")};
   for (const auto& one : value.at("apis").as_array())
     report.versions[{field<std::int16_t>(one, "key"), field<std::int16_t>(one, "lowest")}] =
-        set_in<std::string>(one, "clients");
+        field<std::set<std::string>>(one, "clients");
   for (const auto& one : optional_field<json::array>(value, "uses"))
     report.uses.insert({json::value_to<std::string>(one.at(0)),
                         ClientUse::Kind{json::value_to<std::uint8_t>(one.at(1))},
@@ -190,7 +158,7 @@ ClientReport read_client_report(const json::value& value) {
   report.request_size_max = optional_field<std::int32_t>(value, "request_size_max");
   report.connected_producers = optional_field<std::set<std::int64_t>>(value, "connected_producers");
   for (const auto& one : optional_field<json::array>(value, "writers"))
-    report.writers[field<std::string>(one, "topic")] = set_in<std::int64_t>(one, "producers");
+    report.writers[field(one, "topic")] = field<std::set<std::int64_t>>(one, "producers");
   return report;
 }
 
@@ -211,11 +179,10 @@ PreparedGroups read_prepared_groups(const json::value& value) {
   PreparedGroups groups;
   for (const auto& one : value.at("groups").as_array()) {
     auto& group = groups.emplace_back(
-        PreparedGroup{field<std::string>(one, "id"),
-                      {field<std::string>(one, "placeholder"), field<std::int32_t>(one, "generation")}});
+        PreparedGroup{field(one, "id"), {field(one, "placeholder"), field<std::int32_t>(one, "generation")}});
     for (const auto& member : one.at("members").as_array())
-      group.members.push_back({field<std::uint64_t>(member, "former"), field<std::string>(member, "reserved"),
-                               field<std::string>(member, "instance"), field<std::int32_t>(member, "epoch")});
+      group.members.push_back({field<std::uint64_t>(member, "former"), field(member, "reserved"),
+                               field(member, "instance"), field<std::int32_t>(member, "epoch")});
     group.spare_ids = field<std::vector<std::string>>(one, "spare");
     group.is_classic = field<bool>(one, "classic");
   }
@@ -225,11 +192,10 @@ PreparedGroups read_prepared_groups(const json::value& value) {
 cutover::Fence::Targets read_fence(const json::value& value) {
   cutover::Fence::Targets targets;
   for (const auto& one : value.at("topics").as_array())
-    targets.push_back({field<std::string>(one, "name"), field<std::int32_t>(one, "partitions"), "",
-                       field<std::string>(one, "owner"),
-                       TopicRecord::Unfenced{field<std::string>(one, "max_message_bytes"), field<bool>(one, "override"),
-                                             field<std::string>(one, "flush_ms"), field<bool>(one, "has_owner"),
-                                             field<bool>(one, "has_acl")}});
+    targets.push_back(
+        {field(one, "name"), field<std::int32_t>(one, "partitions"), "", field(one, "owner"),
+         TopicRecord::Unfenced{field(one, "max_message_bytes"), field<bool>(one, "override"), field(one, "flush_ms"),
+                               field<bool>(one, "has_owner"), field<bool>(one, "has_acl")}});
   return targets;
 }
 
@@ -281,11 +247,8 @@ std::optional<State> parse_switch_state(std::string_view text) {
   return parse_object(text, read_state);
 }
 
-// Earlier commands would not carry the groups. That of 0.3 refuses an instance with `problems`, and that of 0.4 one
-// with an empty `selection`.
+// Release 0.10 requires the keys `problems` and `selection`, and ignores their values.
 std::string serialize(const Member& member) {
-  auto problems = member.problems;
-  if (member.is_instance) problems.emplace_back("it runs a later release than this command. Upgrade mirrorpid here");
   return json::serialize(json::object{{"version", format_version},
                                       {"id", member.id},
                                       {"replica", member.is_instance},
@@ -294,7 +257,7 @@ std::string serialize(const Member& member) {
                                       {"term", member.confirmed.term.value},
                                       {"step", member.confirmed.version},
                                       {"standby", member.standby},
-                                      {"problems", json::value_from(problems)},
+                                      {"problems", json::array()},
                                       {"mechanisms", json::value_from(member.mechanisms)},
                                       {"transaction_version_2", member.uses_transaction_version_2},
                                       {"activity", member.activity},
@@ -393,8 +356,8 @@ std::string serialize(const FailoverNote& note) {
 std::optional<FailoverNote> parse_failover_note(std::string_view text) {
   return parse_object(text, [](const json::value& value) {
     return FailoverNote{{term_in(value), field<std::int64_t>(value, "step")},
-                        set_in<std::string>(value, "stale"),
-                        set_in<std::string>(value, "incomplete")};
+                        field<std::set<std::string>>(value, "stale"),
+                        field<std::set<std::string>>(value, "incomplete")};
   });
 }
 
@@ -403,7 +366,7 @@ std::string serialize_checksums(const std::set<std::uint32_t>& checksums) {
 }
 
 std::optional<std::set<std::uint32_t>> parse_checksums(std::string_view text) {
-  return parse_object(text, [](const json::value& value) { return set_in<std::uint32_t>(value, "crc32c"); });
+  return parse_object(text, [](const json::value& value) { return field<std::set<std::uint32_t>>(value, "crc32c"); });
 }
 
 std::string selection_of(const config::Mirror& mirror) {

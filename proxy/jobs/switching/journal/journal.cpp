@@ -80,7 +80,7 @@ Async<std::string> failure_of(const Journal& journal, Scheduler::Duration limit,
 Journal::Journal(Site site)
     : site_(std::move(site)),
       scheduler_(site_.client.scheduler()),
-      topic_(site_.client, site_.mirror.name, switch_journal_name, journal_settings(), ""),
+      topic_(site_.client, switch_journal_name, journal_settings(), ""),
       read_(scheduler_, [this] { return read_to_end(); }) {}
 
 // ---- Reading
@@ -123,7 +123,7 @@ Async<kafka::Nothing> Journal::read_to_end() {
 Async<> Journal::read_former_servers() {
   if (content_.state->rank.term == mapping::Term()) co_return;
   try {
-    const auto records = co_await load_records(site_.client, site_.mirror.name);
+    const auto records = co_await load_records(site_.client);
     for (const auto& [name, record] : records)
       if (record && record->is_promoted())
         content_.former_servers.insert(record->mirror.source.begin(), record->mirror.source.end());
@@ -137,7 +137,7 @@ Async<> Journal::read_former_servers() {
 Async<> Journal::read_moved_topics() {
   if (content_.moved_topics && scheduler_.uptime() < content_.moved_topics_read_at + std::chrono::seconds(5)) co_return;
   co_await site_.client.refresh_metadata();
-  const auto records = co_await load_records(site_.client, site_.mirror.name);
+  const auto records = co_await load_records(site_.client);
   auto moved = std::make_shared<MovedTopics>();
   for (const auto& topic : select_recorded(site_.mirror, records, site_.client.metadata()))
     if (const auto record = record_about(records, topic.name, topic.destination_id);

@@ -105,7 +105,7 @@ using ObsoleteCopies = std::map<std::string, ObsoleteCopy>;  // by name
 struct Attempt {
   std::string id = {};             // also the member id of its command
   std::string from = {}, to = {};  // cluster ids
-  std::int64_t began_at = 0;       // milliseconds since 1970, which only release 0.4 reads
+  std::int64_t began_at = 0;       // milliseconds since 1970. Release 0.10 requires it
   bool is_failover = false;
   bool may_be_fenced = false;                 // before the decision
   std::optional<Blob> fence = {};             // what lifting it has to restore; in the journal of `from`
@@ -185,7 +185,6 @@ struct Member {
   bool is_retired = false;  // it serves only the connections from before a reload
   LoginReport logins = {};
 
-  bool is_outdated() const { return selection.empty(); }
   bool operator==(const Member&) const = default;
 };
 

@@ -27,10 +27,7 @@ void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
 
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report) {
   for (const auto& instance : instances) {
-    if (instance.is_outdated())
-      report.refuse(found::old_replica, {instance.name}, "runs another release, which a switch is not safe with",
-                    "Upgrade all instances and this command");
-    else if (instance.selection != selection_of(config))
+    if (instance.selection != selection_of(config))
       report.refuse(found::selection, {instance.name},
                     "its `switch.topics` or `switch.exclude` differ from this file's, and its clients would move too",
                     "Give all instances the same file: a pair of clusters can have only one deployment");

@@ -7,12 +7,12 @@
 namespace proxy::switching {
 
 bool is_about_first_copy(const Finding& finding) {
-  return finding.is(type_of(assessment::Kind::first_copy)) || finding.is(type_of(assessment::Kind::incomplete));
+  return finding.is(assessment::kinds::first_copy) || finding.is(assessment::kinds::incomplete);
 }
 
 Async<FailoverNote> inspect_copies(Journal& standby, State state, const cutover::Report& report) {
   const auto& site = standby.site();
-  TopicRecords records(site.client, site.mirror.name);
+  TopicRecords records(site.client);
   co_await cutover::read_records(records);
   // An interrupted failover has promoted topics too.
   const auto& earlier = standby.failover_note();

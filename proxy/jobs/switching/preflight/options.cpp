@@ -45,8 +45,8 @@ constexpr std::array overridable{&found::acl_pattern,
                                  &found::under_replicated,
                                  &found::weak_topic};
 
-bool is_overridable(const Finding& finding) {
-  return finding.severity == Severity::problem && std::ranges::count(overridable, finding.type) > 0;
+bool is_uncommitted(const Finding& finding) {
+  return finding.severity == Severity::problem && finding.is(found::uncommitted);
 }
 
 // The subject is "GROUP in PARTITION", and a topic's name has no space.
@@ -54,57 +54,49 @@ std::string group_override(const std::string& subject) {
   return std::string(uncommitted_group_prefix) + subject.substr(0, subject.rfind(" in "));
 }
 
-std::string override_text(const Finding& finding) {
-  if (!finding.is(found::uncommitted)) return "--accept " + std::string(finding.type->code) + " proceeds anyway";
+std::string group_overrides_text(const Finding& finding) {
   constexpr std::size_t groups_max = 10;
   std::set<std::string> overrides;
   for (const auto& subject : finding.subjects)
     if (overrides.size() < groups_max) overrides.insert(group_override(subject));
   std::string text;
   for (const auto& one : overrides) text += "--accept " + shell_word(one) + " ";
-  return text +
-         "lets only the named groups skip records or read them again. --accept uncommitted proceeds anyway, for all "
-         "groups";
+  return text + "accepts this only for the named groups";
 }
 
 }  // namespace
 
-Finding::Subjects unaccepted_positions(Finding::Subjects at_risk, const std::set<std::string>& accepted) {
+Finding::Subjects unaccepted_positions(Finding::Subjects at_risk, const AcceptedCodes& accepted) {
   std::erase_if(at_risk, [&](const std::string& subject) {
     return accepted.contains(found::uncommitted.code) || accepted.contains(group_override(subject));
   });
   return at_risk;
 }
 
-std::set<std::string> overridable_codes() {
-  std::set<std::string> codes;
-  for (const auto* type : overridable) codes.insert(type->code);
-  return codes;
+AcceptableTypes acceptable_types() {
+  return overridable;
 }
 
-Findings with_accepted(const Findings& findings, const std::set<std::string>& accepted) {
+Findings with_accepted(const Findings& findings, const AcceptedCodes& accepted) {
   Findings result;
-  for (const auto& finding : findings.all()) {
-    if (is_overridable(finding) && finding.is(found::uncommitted)) {
-      const auto refused = unaccepted_positions(finding.subjects, accepted);
-      auto others = finding.subjects;
-      for (const auto& subject : refused) others.erase(subject);
-      if (!others.empty()) result.add(*finding.type, Severity::warning, others, finding.message);
-      if (!refused.empty()) result.add(*finding.type, finding.severity, refused, finding.message, finding.remedy);
-    } else if (is_overridable(finding) && accepted.contains(finding.type->code)) {
-      result.add(*finding.type, Severity::warning, finding.subjects, finding.message);
-    } else {
-      result.add(finding);
+  for (auto finding : findings.all()) {
+    if (is_uncommitted(finding)) {
+      auto of_accepted_groups = as_accepted(finding);
+      finding.subjects = unaccepted_positions(finding.subjects, accepted);
+      for (const auto& subject : finding.subjects) of_accepted_groups.subjects.erase(subject);
+      if (!of_accepted_groups.subjects.empty()) result.add(std::move(of_accepted_groups));
+      if (finding.subjects.empty()) continue;
     }
+    result.add(std::move(finding));
   }
-  return result;
+  return proxy::with_accepted(result, overridable, accepted);
 }
 
-Findings with_overrides(const Findings& findings, const std::set<std::string>& accepted) {
+Findings with_overrides(const Findings& findings, const AcceptedCodes& accepted) {
   auto all = with_accepted(findings, accepted).all();
   for (auto& finding : all)
-    if (is_overridable(finding)) finding.remedy += (finding.remedy.empty() ? "" : ". ") + override_text(finding);
-  return Findings(std::move(all));
+    if (is_uncommitted(finding)) finding.remedy += (finding.remedy.empty() ? "" : ". ") + group_overrides_text(finding);
+  return proxy::with_overrides(Findings(std::move(all)), overridable, accepted);
 }
 
 }  // namespace proxy::switching

@@ -49,7 +49,7 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
   refuse(report, found::unselected, topics_left_behind(facts.request.config, survey.source.metadata, selected),
          "neither mirrored nor excluded", "Name it in `switch.topics` or in `switch.exclude`");
   refuse(report, found::source_deleted, deleted, "deleted at the source, and the standby still has its records",
-         text_of(Remedy::release_orphan, config::Origin::switching));
+         text_of(remedies::release_orphan, config::Origin::switching));
   refuse(report, found::promoted, promoted, "promoted by another command", promoted_remedy());
   refuse(report, found::lagging, survey.lagging, "the copy is more than 5 s behind",
          "Wait for the mirror; `mirrorpid status` shows its lag");

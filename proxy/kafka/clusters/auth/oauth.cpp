@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
-#include <charconv>
 
+#include "proxy/base/number.hpp"
 #include "proxy/kafka/clusters/auth/http.hpp"
 
 namespace proxy::auth {
@@ -34,9 +34,7 @@ Result<Token> parse_token_response(long status, std::string_view body) {
   auto token = text_of(response, "access_token");
   if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
     return authentication_failure("the OAuth token endpoint's response has no usable access_token: check its URL");
-  const auto expires_in = text_of(response, "expires_in");
-  int seconds = 0;
-  std::from_chars(expires_in.data(), expires_in.data() + expires_in.size(), seconds);
+  const int seconds = number_or(text_of(response, "expires_in"), 0);
   return seconds > 0 ? parse_token(token, std::int64_t{seconds} * 1000) : parse_token(token);
 }
 

@@ -28,7 +28,7 @@ void require_target(const std::string& address, const std::optional<std::string>
   if (!source)
     throw Error(Code::wrong_listener,
                 address +
-                    " is not a listener of the mirrorpid proxy (0.3 or later). Producer IDs would collide there, and "
+                    " is not a listener of the mirrorpid proxy. Producer IDs would collide there, and "
                     "brokers would drop records as duplicates. Name only the source's `listen` address, or only "
                     "brokers: in a file, leave out `listener` for that");
   const auto id = mapping::ClusterId::parse(expected);

@@ -55,7 +55,8 @@ struct Following : Merging {
   }
   bool follow_remedy() {
     namespace moving = proxy::group_move;
-    return move({{"billing"}, moving::Direction::to_hub, {moving::refused::members, moving::refused::has_offsets}});
+    return move(
+        {{"billing"}, moving::Direction::to_hub, {moving::refused::members.code, moving::refused::has_offsets.code}});
   }
 
   // As an instance of 0.8 leaves them.
@@ -151,7 +152,7 @@ TEST_CASE("the merge's commits during `groups move` do not count as the applicat
   Following pair;
   REQUIRE(pair.read_to(3) == 3);
   namespace moving = proxy::group_move;
-  GroupMover mover(pair, {pair.forth}, {{"billing"}, moving::Direction::to_hub, {moving::refused::members}});
+  GroupMover mover(pair, {pair.forth}, {{"billing"}, moving::Direction::to_hub, {moving::refused::members.code}});
   mover.plan();
   REQUIRE(pair.read_to(6) == 6);
   CHECK(mover.commit().at(0).commit == moving::GroupPlan::Commit::done);

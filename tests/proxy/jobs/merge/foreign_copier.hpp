@@ -134,7 +134,7 @@ class OffsetImporter {
     return exit_code_of(import_.plans(), request_);
   }
   std::string text() const {
-    return positions_text(import_.plans(), request_) + objections_text(import_.plans(), request_);
+    return positions_text(import_.plans(), request_) + refusals_text(import_.plans(), request_);
   }
   std::string json() const { return imports_json(import_.plans(), request_); }
 

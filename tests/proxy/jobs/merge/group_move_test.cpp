@@ -31,8 +31,8 @@ struct OneSite : Merging {
     UNSCOPED_INFO(refusals_text(plans, request));
     Codes codes;
     for (const auto& plan : plans)
-      for (const auto& entry : plan.objections)
-        if (!request.accepted.contains(entry.first)) codes.emplace(entry.first.code);
+      for (const auto& finding : plan.judged(request.accepted).with(proxy::Severity::problem))
+        codes.emplace(finding.type->code);
     return codes;
   }
   // Requires that the group moves, and returns its offset at the hub.
@@ -42,12 +42,12 @@ struct OneSite : Merging {
     return at_hub();
   }
   // The same after a first attempt that is refused for this reason alone.
-  std::int64_t moved_despite(proxy::Refusal refusal) {
+  std::int64_t moved_despite(const proxy::FindingType& refusal) {
     const auto before = at_hub();
     REQUIRE(move() == Codes{std::string(refusal.code)});
     REQUIRE(exit_code_of(plans, request) == 3);
     REQUIRE(at_hub() == before);
-    request.accepted.insert(refusal);
+    request.accepted.insert(refusal.code);
     return moved();
   }
   std::int64_t at_hub() const { return b.committed("billing", orders); }
@@ -276,7 +276,7 @@ TEST_CASE("a group ahead of a stopped merge is refused, wherever it stands among
   CHECK(exit_code_of(site.plans, site.request) == 3);
   CHECK(site.plans.size() == 3);
   for (const auto* group : {"g1", "g2", "g3"}) CHECK(site.b.committed(group, orders) == (group == ahead ? -1 : 100));
-  site.request = {.groups = {ahead}, .accepted = {moving::refused::merge_behind}};
+  site.request = {.groups = {ahead}, .accepted = {moving::refused::merge_behind.code}};
   site.moved();
   CHECK(site.b.committed(ahead, orders) == 100);
   CHECK(site.plans[0].reread() == 20);
@@ -330,7 +330,7 @@ TEST_CASE("a group is refused if either cluster lacks its unread records") {
   site.merge_records(site.forth, 50);
   if (pruned != nullptr) pruned->delete_records(orders, 50);
   CHECK(site.moved_despite(moving::refused::records_missing) == (pruned != nullptr ? 50 : 0));
-  CHECK(site.plans.at(1).objections.empty());
+  CHECK(site.plans.at(1).findings.all().empty());
 }
 
 TEST_CASE("an expired marker is no missing record, and an offset past the log's end is refused") {

@@ -255,9 +255,9 @@ TEST_CASE("a record that the destination refuses is named, and those joined befo
   CHECK(pair.b.log_end(orders) == 7);
 }
 
-TEST_CASE("a commit of a joining merge makes release 0.4 count a doubt") {
+TEST_CASE("a commit of a joining merge says so until it has stopped cleanly") {
   proxy::CommitDetails details{.partition = 3, .offset = 1200, .is_joining = true};
-  const std::string text = " partition=2147483647 offset=1200 shifted=0 clean=0 complete=0 first=0 joining=3";
+  const std::string text = " partition=3 offset=1200 shifted=0 clean=0 complete=0 first=0 joining=3";
   CHECK(text_of(details) == text);
   CHECK(proxy::parse_commit({7, "dgBbuQQyQMieIszxSu7PrQ" + text}).details == details);
   details.is_clean = true;

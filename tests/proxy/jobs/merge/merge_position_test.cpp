@@ -497,12 +497,12 @@ TEST_CASE("a commit of release 0.4 counts, whether it is ahead of the destinatio
 TEST_CASE("a stored position keeps its format") {
   const proxy::StoredPosition position{
       {7, "metadata", 2}, *mapping::TopicId::parse("dgBbuQQyQMieIszxSu7PrQ"), "group", {"orders-.*"}};
-  const std::string text = R"({"version":1,"position":7,"leader_epoch":2,"metadata":"metadata",)"
+  const std::string text = R"({"version":2,"position":7,"leader_epoch":2,"metadata":"metadata",)"
                            R"("destination_topic_id":"dgBbuQQyQMieIszxSu7PrQ","group":"group",)"
                            R"("patterns":["orders-.*"],"findings":[]})";
   CHECK(serialize(position) == text);
   CHECK(serialize(proxy::parse_position("key", text)) == text);
-  CHECK_THROWS_AS(proxy::parse_position("key", R"({"version":2})"), proxy::BlockedError);
+  CHECK_THROWS_AS(proxy::parse_position("key", R"({"version":3})"), proxy::BlockedError);
 }
 
 }  // namespace standby

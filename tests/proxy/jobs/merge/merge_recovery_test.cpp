@@ -79,10 +79,10 @@ TEST_CASE("a merge sends again what it cannot prove to be there, and says why") 
     pair.b.delete_records(orders, 15);
     reason = "has deleted that part";
   }
-  SECTION("a proxy of release 0.3") {
+  SECTION("a proxy that no longer has the salt") {
     pair.forth.ids->names_ids = false;
     pair.kill();
-    reason = "it is of release 0.3";
+    reason = "its salt has expired";
   }
   CHECK(pair.take_over().doubts == 1);
   CHECK(pair.has_logged(reason));

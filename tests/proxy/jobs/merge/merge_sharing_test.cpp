@@ -21,8 +21,8 @@ struct SharedPositions : Merging {
   std::shared_ptr<memory::Faults> faults = std::make_shared<memory::Faults>();
   Clients eu_clients{*this, forth}, us_clients{*this, forth, faults};
   proxy::DestinationTables tables;
-  proxy::PositionStore eu{eu_clients.destination, "eu", tables.positions};
-  proxy::PositionStore us{us_clients.destination, "us", tables.positions};
+  proxy::PositionStore eu{eu_clients.destination, tables.positions};
+  proxy::PositionStore us{us_clients.destination, tables.positions};
 };
 
 }  // namespace
@@ -49,7 +49,7 @@ TEST_CASE("a merge sees what was stored before its refresh, and keeps that view 
 TEST_CASE("a merge that is stopped while it reads the positions leaves that to another") {
   SharedPositions hub;
   {
-    proxy::PositionStore stopped(hub.eu_clients.destination, "asia", hub.tables.positions);
+    proxy::PositionStore stopped(hub.eu_clients.destination, hub.tables.positions);
     const auto reading = stopped.refresh();
     hub.clock.run_due();
     REQUIRE_FALSE(reading.is_done());

@@ -89,7 +89,7 @@ TEST_CASE("status names the ACL that denies an instance all writes") {
   CHECK_THAT(problems.at(0).text(), mentions("--operation Write --topic orders") && !mentions("reach both"));
 }
 
-TEST_CASE("status notices the stall of an instance that does not commit it, as one of release 0.5") {
+TEST_CASE("status notices the stall of an instance that does not commit it") {
   Merging pair;
   pair.create_orders();
   REQUIRE(pair.merge_once() == 0);

@@ -278,7 +278,7 @@ TEST_CASE_METHOD(Replacing, "an offset that is past the end or cannot be read st
         GENERATE(R"({"offset":0})", R"({"offset":"0"})", R"({"offset":0.5})", R"({"position":0})", "null", "",
                  R"({"offset":9223372036854775807})"));
   CHECK_THAT(expect_import(3), mentions("refused: [bad_offset]") && mentions("orders-1"));
-  expect_import(0, {.accepted = {refused::bad_offset}});
+  expect_import(0, {.accepted = {refused::bad_offset.code}});
   CHECK(a.committed(group(), second_orders) == -1);
   expect_exact_merge();
 }
@@ -335,7 +335,7 @@ TEST_CASE_METHOD(Replacing, "an import commits nothing that has changed while th
     copier.store_offsets();
   }
   CHECK(importer.commit() == 3);
-  CHECK_THAT(importer.json(), mentions(R"("committed":false)") && mentions(R"("refusals":["changed"])"));
+  CHECK_THAT(importer.json(), mentions(R"("committed":false)") && mentions(R"("code":"changed","severity":"problem")"));
   CHECK(a.committed(group(), orders) == (has_merged ? 15 : -1));
 }
 
@@ -344,7 +344,7 @@ TEST_CASE_METHOD(Replacing, "an import for a topic that the copier cannot have w
   options().into = "other";
   if (GENERATE(true, false)) b.create_topic("other", 2, 1);
   CHECK_THAT(expect_import(3), mentions("refused: [no_copies]") && mentions("Correct --into"));
-  expect_import(0, {.accepted = {refused::no_copies}});
+  expect_import(0, {.accepted = {refused::no_copies.code}});
   a.commit(group() + "-other", orders, 12);
   CHECK_THAT(expect_import(0), mentions("stays at offset 12"));
   REQUIRE(merge_once() == 0);
@@ -372,7 +372,7 @@ TEST_CASE_METHOD(Replacing, "an import tells of offsets that the source has dele
   CHECK_THAT(OffsetImporter(*this, {forth}).text(), mentions("continues at offset 11; the source has deleted"));
   a.delete_records(orders, 12);
   CHECK_THAT(expect_import(3), mentions("refused: [records_deleted] the source has deleted the offsets 10 to 11"));
-  CHECK_THAT(expect_import(0, {.accepted = {refused::records_deleted}}), mentions("continues at offset 12"));
+  CHECK_THAT(expect_import(0, {.accepted = {refused::records_deleted.code}}), mentions("continues at offset 12"));
   CHECK(merge_once() == 0);
   CHECK(verifies());
 }

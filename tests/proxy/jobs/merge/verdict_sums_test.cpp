@@ -103,7 +103,7 @@ TEST_CASE("one job of three fails the verdict on a file, and the others are chec
   }
 }
 
-TEST_CASE("the JSON of a mirror keeps its form beside merges, and shows their differences") {
+TEST_CASE("the JSON has one form for any mix of jobs, and shows each job's differences") {
   ThreeJobs hub(1);
   hub.fall_behind(1);
   hub.file[2].from->stop();
@@ -115,12 +115,16 @@ TEST_CASE("the JSON of a mirror keeps its form beside merges, and shows their di
   CHECK_FALSE(status.at("ok").as_bool());
   CHECK(status.at("merges").at(1).as_object().contains("error"));
   CHECK((status.at("jobs").at(1).at("topics").at(0).at("result") == "bad"));
-  const auto rows = json_of(Question::verify);
-  std::vector<std::int64_t> differences;
-  for (const auto& row : rows.as_array()) differences.push_back(row.at("differences").as_int64());
-  CHECK(differences == std::vector<std::int64_t>{0, 10, 1});
-  hub.file[0].config.groups = {".*"};
-  CHECK(json_of(Question::verify).at("partitions").as_array().size() == 1);
+  const auto verified = json_of(Question::verify);
+  CHECK((verified.at_pointer("/mirrors/0/partitions/0/differences") == 0));
+  CHECK((verified.at_pointer("/merges/0/partitions/0/differences") == 10));
+  CHECK((verified.at_pointer("/jobs/2/result") == "not_checked"));
+  hub.file = {hub.file[0]};
+  hub.file[0].to->stop();
+  const auto alone = json_of(Question::status);
+  CHECK_FALSE(alone.at("ready").as_bool());
+  CHECK(alone.at_pointer("/mirrors/0").as_object().contains("error"));
+  CHECK(alone.at("merges").as_array().empty());
 }
 
 TEST_CASE("a job that the command line narrows to nothing is left out, unless it is the only one") {

@@ -10,7 +10,7 @@ std::size_t create_records_topic(Pair& pair) {
   Clients clients(pair, pair.forth);
   auto connecting = clients.destination.connect(kafka::Use::write);
   REQUIRE(pair.run_until([&] { return connecting.is_done(); }));
-  auto topic = proxy::records_topic(clients.destination, "mirror");
+  auto topic = proxy::records_topic(clients.destination);
   auto writing = topic.put("key", "value");
   REQUIRE(pair.run_until([&] { return writing.is_done(); }));
   const bool is_written = writing.result();

@@ -24,10 +24,10 @@ TEST_CASE("a late copy is ready and verifies, and its record has version 2 until
   CHECK_THAT(pair.expect_status({}), mentions("began late"));
   CHECK(pair.verify(pair.forth) == 0);
   CHECK(pair.mirror->status().total.expired == 0);
-  CHECK_THAT(serialize(pair.record(pair.b, "orders").value()), mentions(R"("version":2)"));
+  CHECK_FALSE(pair.record(pair.b, "orders").value().start_offsets.empty());
   pair.a.delete_records(orders, 10);
   pair.run_for(2min);
-  CHECK_THAT(serialize(pair.record(pair.b, "orders").value()), mentions(R"("version":1)"));
+  CHECK(pair.record(pair.b, "orders").value().start_offsets.empty());
 }
 
 TEST_CASE("a time starts a copy at a batch, and before the holes that precede it") {

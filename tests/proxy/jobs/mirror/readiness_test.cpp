@@ -105,6 +105,21 @@ TEST_CASE("a copy with fewer replicas in sync than its source demands is not rea
   CHECK_FALSE(pair.status(pair.forth).reasons.contains("weaker_copy"));
 }
 
+TEST_CASE("an application's member in the mirror's group fails status and promote, but not a failover") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  const auto group = pair.record(pair.b, "orders").value().mirror.group;
+  pair.mirror.reset();
+  pair.a.set_members(group, {{"billing", "/127.0.0.1", std::set<std::string>{"other"}}});
+  CHECK_FALSE(pair.status(pair.forth).reasons.contains("foreign_group"));
+  pair.a.set_members(group, {{"billing", "/127.0.0.1", std::set<std::string>{"orders"}}});
+  CHECK(pair.status(pair.forth).reasons.contains("foreign_group"));
+  CHECK_THAT(pair.expect(3, Verb::promote, pair.forth), mentions("an application's member"));
+  pair.a.stop();
+  pair.expect(0, Verb::failover, pair.forth);
+}
+
 TEST_CASE("the dry run finds a policy that forbids the topic records") {
   Pair pair;
   pair.create_orders();

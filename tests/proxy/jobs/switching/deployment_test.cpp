@@ -234,20 +234,6 @@ TEST_CASE("a journal without addresses continues in term 2, also beside a rebuil
   CHECK(world.run_until([&] { return world.a.has_topic(topic_name); }, 1min));
 }
 
-TEST_CASE("no switch begins beside an instance of release 0.3, whose command sees a problem in every later one") {
-  Deployment world;
-  auto heartbeat =
-      boost::json::parse(switching::serialize(switching::Member{.id = "old", .name = "old/1"})).as_object();
-  CHECK_FALSE(heartbeat.at("problems").as_array().empty());
-  heartbeat.erase("selection");
-  heartbeat["problems"] = boost::json::array();
-  const auto command = world.begin(SwitchVerb::move, 1);
-  for (; !command->outcome(); world.run_for(1s))
-    append(world, world.a, proxy::switch_journal_name, "member/old", boost::json::serialize(heartbeat));
-  CHECK(codes_of(*command->outcome(), proxy::Severity::problem).contains("old_replica"));
-  expect_command(world, 0, SwitchVerb::move, 1);
-}
-
 TEST_CASE("an instance with another selection that starts during a switch cancels it") {
   Deployment world;
   world.options.settle = 6s;

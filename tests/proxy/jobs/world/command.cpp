@@ -16,7 +16,7 @@ constexpr std::array verb_names{"promote",          "promote --prepare",  "promo
 std::unique_ptr<cutover::Operation> make_operation(Verb verb, cutover::Context& context) {
   switch (verb) {
     case Verb::cancel: return make_cancellation(context);
-    case Verb::failover: return make_failover(context, false);
+    case Verb::failover: return make_failover(context);
     case Verb::release: return make_release(context);
     case Verb::reverse:
     case Verb::recopy: return make_reversal(context, {verb == Verb::recopy, ""});

@@ -66,7 +66,7 @@ Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
   auto& destination = clusters.destination;
   const auto permissions = co_await destination.topic_permissions(positions_topic_name);
   if (permissions.exists) co_return;
-  auto topic = positions_topic(destination, clusters.config.name);
+  auto topic = positions_topic(destination);
   try {
     co_await topic.create(kafka::AdminMode::validate_only);
   } catch (const kafka::Error& error) {

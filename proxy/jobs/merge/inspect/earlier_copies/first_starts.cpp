@@ -45,7 +45,7 @@ Async<> FirstStarts::log_progress(const Entry& entry) {
     co_await clusters_.scheduler.sleep(patience);
     if (const auto finding = entry.search.progress();
         finding && std::exchange(last, finding->message) != finding->message)
-      log::info(finding->text(), {{"mirror", clusters_.config.name}, {"code", finding->type->code}});
+      log::info(finding->text(), {{"code", finding->type->code}});
   }
 }
 

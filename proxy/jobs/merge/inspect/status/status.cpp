@@ -107,7 +107,7 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
         "`mirrorpid verify` finds the duplicates of records that the source still has");
 }
 
-// An instance commits that it is stalled, unless it is of release 0.5 or has never found its position. So partitions
+// An instance commits that it is stalled, unless it has never found its position. So partitions
 // whose records have long been waiting are watched until one of them advances.
 Async<bool> makes_progress(MergeClusters& clusters, std::map<TopicPartition, std::int64_t> positions) {
   const kafka::Group group{clusters.group};

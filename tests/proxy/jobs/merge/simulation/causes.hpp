@@ -5,7 +5,7 @@
 namespace standby::because {
 
 inline constexpr Cause no_read{"a merge that may not read the destination was interrupted", true};
-inline constexpr Cause old_proxy{"a merge was interrupted whose proxy does not name its IDs", true};
+inline constexpr Cause unnamed_ids{"a merge was interrupted whose proxy does not name its IDs", true};
 inline constexpr Cause gateway{"a gateway has damaged a run", true};
 inline constexpr Cause cut_run{"a write has crossed an unclean election", true};
 inline constexpr Cause nothing_to_search{"the destination has deleted the part to search", true};

@@ -175,7 +175,7 @@ class FollowingRun {
     const moving::Request request{
         {application.group},
         moving::Direction::to_hub,
-        {moving::refused::members, moving::refused::has_offsets, moving::refused::other_sources}};
+        {moving::refused::members.code, moving::refused::has_offsets.code, moving::refused::other_sources.code}};
     const auto plan = GroupMover(world_, {route_with_groups()}, request).plan().commit().at(0);
     require(plan.commit == moving::GroupPlan::Commit::done, "the remedy is refused");
     world_.happen("remedy: groups move");

@@ -68,25 +68,26 @@ class GroupAudit {
   GroupPlan move(Direction direction, decltype(memory::Faults::decide) decide = {}) {
     std::vector<Route> file;
     std::ranges::transform(hub_.sites, std::back_inserter(file), &Hub::Site::route);
-    GroupMover mover(world_, file, {{group_}, direction, {refused::other_sources, refused::merge_behind}, 1s});
+    GroupMover mover(world_, file,
+                     {{group_}, direction, {refused::other_sources.code, refused::merge_behind.code}, 1s});
     mover.faults->decide = std::move(decide);
     return mover.plan().commit().at(0);
   }
 
   bool is_moved(const GroupPlan& plan) {
     hub_.ledger.count(*hub_.destination);
-    for (const auto& [refusal, reasons] : plan.objections) {
-      world_.happen(fmt::format("groups move: {}", refusal.code));
+    for (const auto& refusal : plan.findings.all()) {
+      world_.happen(fmt::format("groups move: {}", refusal.type->code));
       // The audit has left an aborted transaction unmerged. After a reset or two moves, a former id cannot be told from
       // another site's.
       const bool is_true =
-          refusal == refused::merge_behind ||
-          (refusal == refused::other_sources &&
+          refusal.is(refused::merge_behind) ||
+          (refusal.is(refused::other_sources) &&
            (hub_.has(Event::source_moves) || hub_.has(Event::source_id_changes) || hub_.has(Event::cloned_disk))) ||
-          (refusal == refused::records_missing && hub_.ledger.has([this](const Ledger::Record& one) {
+          (refusal.is(refused::records_missing) && hub_.ledger.has([this](const Ledger::Record& one) {
             return is_unread(one) && (one.copies.is_short() || one.copies.has_expired);
           }));
-      require(is_true, "groups move has a false alarm: " + reasons.front());
+      require(is_true, "groups move has a false alarm: " + refusal.message);
     }
     require(plan.commit != GroupPlan::Commit::failed, plan.commit_error);
     if (plan.commit == GroupPlan::Commit::done) world_.happen("a group moves");

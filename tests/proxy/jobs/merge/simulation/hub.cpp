@@ -17,7 +17,7 @@ constexpr const char* state_topic = "__mirror_state";
 
 const Cause* draw_handicap(World& world) {
   if (!world.one_in(6)) return nullptr;
-  return world.one_in(2) ? &because::no_read : &because::old_proxy;
+  return world.one_in(2) ? &because::no_read : &because::unnamed_ids;
 }
 
 std::string as_text(const mapping::Bytes& bytes) {
@@ -73,7 +73,7 @@ void Hub::connect(Site& site, Cluster& source, mapping::Region region) {
   if (following_groups.empty()) route.merge->partitions = folded_to;
   route.ids = std::make_shared<ProxyModel>(world.clock, mapping::Source{site.id(), region},
                                            site.name == 'a' || region.value != 7);
-  route.ids->names_ids = handicap != &because::old_proxy;
+  route.ids->names_ids = handicap != &because::unnamed_ids;
   route.maps_ids = route.ids->names_ids && world.one_in(2);
   // One file names all sites.
   site.ids.push_back(site.id());
@@ -252,7 +252,7 @@ Ledger::Filter Hub::after_mark(const std::vector<std::int64_t>& ends, const Site
 
 Ledger::Filter Hub::after_stored_position(const Site& site) {
   Clients clients(world, site.route);
-  proxy::PositionStore store(clients.destination, "");
+  proxy::PositionStore store(clients.destination);
   world.clock.run(store.refresh());
   std::map<TopicPartition, std::int64_t> starts;
   for (const auto& partition : partitions_of(site)) {

@@ -81,7 +81,7 @@ void Ledger::read_warnings() {
   for (; lines_read_ < world_.log().size(); ++lines_read_)
     for (const auto& line = world_.log()[lines_read_]; const auto& [words, harm] : meanings)
       if (has_words(line, words))
-        warned_at_[{harm, field_of(line, " mirror=")[0], field_of(line, " partition=")}] = lines_read_ + 1;
+        warned_at_[{harm, field_of(line, " merge=")[0], field_of(line, " partition=")}] = lines_read_ + 1;
 }
 
 bool Ledger::use_excuse(Harm harm, const Record& record) {

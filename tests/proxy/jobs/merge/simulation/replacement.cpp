@@ -105,7 +105,7 @@ class Replacement {
   }
 
   void import_offsets() {
-    OffsetImporter importer(world_, {route_}, {.accepted = {proxy::offset_import::refused::records_deleted}});
+    OffsetImporter importer(world_, {route_}, {.accepted = {proxy::offset_import::refused::records_deleted.code}});
     const auto exit_code = importer.commit();
     world_.note("import offsets: " + importer.text());
     require(exit_code == 0 || has_words(importer.text(), "no_offsets"), "the import of a copier's offsets is refused");

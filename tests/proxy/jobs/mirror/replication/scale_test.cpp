@@ -108,7 +108,7 @@ std::array<Cost, 2> measure(std::size_t partitions) {
   Clusters clusters;
   // All partitions compare at once, which is the worst case for memory.
   proxy::Semaphore comparisons(clusters.clock, SIZE_MAX / 2);
-  proxy::ReplicationContext context{clusters.clock, "scale", region, comparisons, {}, {}, {}};
+  proxy::ReplicationContext context{clusters.clock, region, comparisons, {}, {}, {}};
   context.lease = [] { return std::optional<std::uint64_t>(1); };
   context.random = [] { return 0U; };
   std::string last_message;

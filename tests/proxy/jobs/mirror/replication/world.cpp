@@ -7,7 +7,7 @@
 namespace simulation {
 
 Instance::Instance(World& world, const std::string& name)
-    : clock(world.now), context{clock, name, {7}, comparisons, {}, {}, {}} {
+    : clock(world.now), context{clock, {7}, comparisons, {}, {}, {}} {
   context.lease = [this] { return clock.now() < lease_until ? std::optional(era) : std::nullopt; };
   context.random = [&world] { return static_cast<std::uint32_t>(world.random(0, UINT32_MAX)); };
   context.log = [&world](proxy::log::Level level, std::string_view message, proxy::log::Fields fields) {
