@@ -125,7 +125,7 @@ python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE.
 }
 
 program=build/release/mirrorpid
-first_scripts=(tests/scripts/test_{documents,findings,folders,hardening,journeys,reference,released_links}.py)
+first_scripts=(tests/scripts/test_{documents,findings,folders,hardening,journeys,reference}.py)
 interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.

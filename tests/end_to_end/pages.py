@@ -50,10 +50,10 @@ def commands(text: str) -> list[tuple[str, str]]:
 
 
 def task_pages() -> list[str]:
-    """The manual without the pages that the README lists under "look up", and without the one that only redirects."""
+    """The manual without the pages that the README lists under "look up"."""
     (row,) = re.findall(r"^\| look up \|.*", (mirrorpid.REPOSITORY / "README.md").read_text(), re.MULTILINE)
     paths = (f"docs/{page.name}" for page in (mirrorpid.REPOSITORY / "docs").glob("*.md"))
-    return sorted(path for path in paths if f"({path})" not in row and path != "docs/producer-ids.md")
+    return sorted(path for path in paths if f"({path})" not in row)
 
 
 def opening_commands(path: str, replacements: Mapping[str, str] | None = None) -> list[tuple[str, str]]:

@@ -57,7 +57,6 @@ class Documents(unittest.TestCase):
     def test_the_readme_links_to_every_page_of_the_manual(self):
         names = {str(page.relative_to(REPOSITORY)) for folder in ("docs", "docs/limits")
                  for page in (REPOSITORY / folder).glob("*.md")}
-        names.remove("docs/producer-ids.md")  # it only redirects the links of released alerts
         self.assertEqual(names - set(LINK.findall(prose(REPOSITORY / "README.md"))), set())
 
     def test_the_index_of_the_internals_links_to_each_of_their_pages(self):
