@@ -6,13 +6,13 @@
 #include <yaml-cpp/parser.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <map>
-#include <optional>
 #include <sstream>
 #include <stdexcept>
 
 #include "config/file_limits.hpp"
-#include "config/quoting.hpp"
+#include "config/utf8.hpp"
 
 namespace config {
 
@@ -20,20 +20,22 @@ namespace {
 
 constexpr std::size_t yaml_documents_max = 10'000;
 constexpr std::size_t yaml_depth_max = 500;  // nodes are destroyed recursively
-constexpr std::string_view no_break_space = "\xc2\xa0";
+constexpr std::string_view syntax_hint =
+    "Indent with spaces, not tabs or no-break spaces, and remove Markdown fences. Put a value with signs such as "
+    "{ [ ? * @ \\ or a colon in straight single quotes, as in '${NAME}' or '[::]:9092'";
 
 // How large a part of a document is with its aliases expanded.
 struct ExpandedSize {
   std::size_t values = 0, text = 0;
 };
 
-// Leaves the parser, like its own exceptions.
-struct TooLarge : std::runtime_error {
-  TooLarge(const YAML::Mark& where, const std::string& message) : std::runtime_error(message), mark(where) {}
+// Leaves the parser like its own exceptions, but names its cause and needs no hint.
+struct Rejection : std::runtime_error {
+  Rejection(const YAML::Mark& where, const std::string& message) : std::runtime_error(message), mark(where) {}
   YAML::Mark mark;
 };
 
-// Makes nodes of the parser's events. Errors leave as the parser's own exception, from inside it.
+// Makes nodes of the parser's events.
 class Builder final : public YAML::EventHandler {
  public:
   Builder(std::string_view yaml, const std::string& file_name, bool allows_several)
@@ -44,9 +46,8 @@ class Builder final : public YAML::EventHandler {
   Place place(const YAML::Mark& mark) const { return {file_name_, mark.line + 1, mark.column + 1}; }
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    if (!roots_.empty() && !allows_several_)
-      throw YAML::ParserException(mark, "a second document; a configuration is one");
-    if (roots_.size() == yaml_documents_max) throw YAML::ParserException(mark, "more than 10000 documents");
+    if (!roots_.empty() && !allows_several_) throw Rejection(mark, "a second document; a configuration is one");
+    if (roots_.size() == yaml_documents_max) throw Rejection(mark, "more than 10000 documents");
   }
 
   void OnDocumentEnd() override {}
@@ -62,10 +63,9 @@ class Builder final : public YAML::EventHandler {
 
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto& node = anchored_.at(anchor);
-    if (std::ranges::any_of(open_, [&](const Open& open) { return open.node == node; })) {
-      throw YAML::ParserException(mark, "an alias inside of what it stands for");
-    }
-    if (open_.size() + node->height > yaml_depth_max) throw YAML::ParserException(mark, "more than 500 levels");
+    if (std::ranges::any_of(open_, [&](const Open& open) { return open.node == node; }))
+      throw Rejection(mark, "an alias inside of what it stands for");
+    if (open_.size() + node->height > yaml_depth_max) throw Rejection(mark, "more than 500 levels");
     count(mark, sizes_.at(anchor), 0);
     add(node);
   }
@@ -73,12 +73,13 @@ class Builder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     expect_closing_quote(mark);
-    expect_ordinary_indentation(mark);
+    if (tag == "?") expect_ordinary_spaces(mark, value);  // the tag of text without quotes
     auto node = make(YamlNode::Kind::text, mark, anchor);
     node->text = value;
     node->has_local_tag = tag.size() > 1 && tag.starts_with('!');
     // The password !secret would be read as an empty one.
-    if (value.empty() && node->has_local_tag) throw YAML::ParserException(mark, "a tag without a value");
+    if (value.empty() && node->has_local_tag)
+      throw Rejection(mark, "a tag without a value: quote a value that begins with !");
     count(mark, {1 + static_cast<std::size_t>(std::ranges::count(value, ',')), value.size()}, anchor);
     add(node);
   }
@@ -111,9 +112,9 @@ class Builder final : public YAML::EventHandler {
     if (anchor != 0) sizes_[anchor] = size;
     size_ = {size_.values + size.values, size_.text + size.text};
     if (allows_several_ || (size_.values <= expanded_values_max && size_.text <= expanded_text_max)) return;
-    throw TooLarge(mark, fmt::format("with its aliases expanded, the file has more than {} values or {} MiB of text: "
-                                     "shorten its lists, or divide it among several processes",
-                                     expanded_values_max, expanded_text_max >> 20U));
+    throw Rejection(mark, fmt::format("with its aliases expanded, the file has more than {} values or {} MiB of text: "
+                                      "shorten its lists, or divide it among several processes",
+                                      expanded_values_max, expanded_text_max >> 20U));
   }
 
   std::shared_ptr<YamlNode> make(YamlNode::Kind kind, const YAML::Mark& mark, YAML::anchor_t anchor) {
@@ -160,16 +161,22 @@ class Builder final : public YAML::EventHandler {
   void expect_closing_quote(const YAML::Mark& mark) const {
     const auto start = static_cast<std::size_t>(std::max(mark.pos, 0));
     if (start >= yaml_.size() || (yaml_[start] != '"' && yaml_[start] != '\'')) return;
-    if (!skip_quoted(yaml_, start)) throw YAML::ParserException(mark, "a quote that is never closed");
+    const char quote = yaml_[start];
+    for (auto at = start + 1; at < yaml_.size(); ++at) {
+      if (yaml_.substr(at).starts_with(quote == '"' ? "\\" : "''"))
+        ++at;
+      else if (yaml_[at] == quote)
+        return;
+    }
+    throw Rejection(mark, "a quote that is never closed");
   }
 
-  // YAML takes no-break spaces for the beginning of a key, and the file then has errors that seem to have no cause.
-  void expect_ordinary_indentation(const YAML::Mark& mark) const {
-    const auto start = std::min(static_cast<std::size_t>(std::max(mark.pos, 0)), yaml_.size());
+  // YAML takes a no-break space for text, so one that indents or separates leaves a valid file of another shape.
+  void expect_ordinary_spaces(const YAML::Mark& mark, std::string_view text) const {
     const bool is_value = !open_.empty() && (open_.back().key || open_.back().node->kind == YamlNode::Kind::list);
-    if (is_value || !yaml_.substr(start).starts_with(no_break_space)) return;
-    const auto before = yaml_.substr(0, start).find_last_not_of(' ');
-    if (before == std::string_view::npos || yaml_[before] == '\n') throw YAML::ParserException(mark, "bad indentation");
+    if ((!is_value && text.starts_with("\u00a0")) || text.starts_with("-\u00a0") ||
+        text.find(":\u00a0") != std::string_view::npos)
+      throw Rejection(mark, "a no-break space: replace it with an ordinary space");
   }
 
   std::string_view yaml_;
@@ -189,72 +196,17 @@ Place place_of(std::string_view yaml, std::size_t offset, const std::string& fil
   return {file_name, static_cast<int>(line), static_cast<int>(offset - line_start) + 1};
 }
 
-// How many bytes the UTF-8 character at the start of the text has; 0: it is none, or one that no YAML may hold.
-std::size_t character_size(std::string_view text) {
-  const auto byte = [text](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U; };
-  const auto follows = [byte](std::size_t i) { return (byte(i) & 0xc0U) == 0x80U; };
-  const unsigned first = byte(0);
-  if (first < 0x80) return first >= ' ' || first == '\t' || first == '\n' || first == '\r' ? 1 : 0;
-  if (first >= 0xc2 && first < 0xe0) return follows(1) ? 2 : 0;
-  if (first >= 0xe0 && first < 0xf0) return follows(1) && follows(2) ? 3 : 0;
-  if (first >= 0xf0 && first < 0xf5) return follows(1) && follows(2) && follows(3) ? 4 : 0;
-  return 0;
-}
-
-// yaml-cpp puts another character in the place of one it cannot read, in passwords too, and takes some control
-// characters for the end of the file.
-std::optional<std::size_t> find_non_text(std::string_view yaml) {
-  std::size_t i = 0;
-  while (i < yaml.size()) {
-    const std::size_t size = character_size(yaml.substr(i));
-    if (size == 0) return i;
-    i += size;
-  }
-  return std::nullopt;
-}
-
-// What editors and pasting leave behind is hard to see, and the parser often fails at another place.
-std::optional<Problem> find_stray_text(std::string_view yaml, const std::string& file_name) {
-  bool is_indentation = true;
-  for (std::size_t i = 0; i < yaml.size(); ++i) {
-    const auto rest = yaml.substr(i);
-    const char* advice = nullptr;
-    if (is_indentation && rest.starts_with('\t')) advice = "a tab: indent with spaces";
-    if (is_indentation && rest.starts_with("```")) advice = "a Markdown code fence: remove the line";
-    if (rest.starts_with(no_break_space) && (is_indentation || yaml[i - 1] == ':' || yaml[i - 1] == '-'))
-      advice = "a no-break space: replace it with an ordinary space";
-    if (rest.starts_with('\r') && !rest.starts_with("\r\n")) advice = "a CR line ending: save the file with LF or CRLF";
-    if (advice != nullptr) return Problem{place_of(yaml, i, file_name), fmt::format("YAML syntax: {}", advice)};
-    is_indentation = yaml[i] == '\n' || (is_indentation && yaml[i] == ' ');
-  }
-  return std::nullopt;
-}
-
-std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& file_name, const Place& place,
-                                     std::size_t offset, std::string_view reason) {
-  constexpr std::size_t searched_size_max = 100'000;  // the search is quadratic in a text of brackets
-  const auto missing_quotes = find_missing_quotes(yaml.substr(0, searched_size_max));
-  std::vector<Problem> problems;
-  if (auto stray = find_stray_text(yaml, file_name)) problems.push_back(std::move(*stray));
-  const bool explained = (!problems.empty() && problems.front().place == place) ||
-                         (!missing_quotes.empty() && missing_quotes.front().offset <= offset);
-  // After a colon yaml-cpp cites the file, and what it cites may be secret.
-  reason = reason.substr(0, reason.find(':'));
-  const auto advice = problems.empty() ? quoting_advice(reason) : "";
-  if (!explained)
-    problems.push_back({place, fmt::format("YAML syntax: {}{}{}", reason, advice.empty() ? "" : "; ", advice)});
-  for (const MissingQuotes& missing : missing_quotes) {
-    if (problems.size() == problems_max) break;
-    problems.push_back({place_of(yaml, missing.offset, file_name), fmt::format("YAML syntax: {}", missing.advice)});
-  }
-  return problems;
-}
-
-Documents parse_yaml(std::string_view yaml, const std::string& file_name, bool allows_several) {
-  if (yaml.starts_with("\xef\xbb\xbf")) yaml.remove_prefix(3);  // the byte order mark of some editors
-  if (const auto offset = find_non_text(yaml)) {
-    return {{}, {{place_of(yaml, *offset, file_name), "YAML syntax: a byte that is no UTF-8 text"}}};
-  }
+Documents parse_yaml(std::string_view text, const std::string& file_name, bool allows_several) {
+  // CR alone ends a line in YAML, but not in yaml-cpp 0.7.
+  auto yaml = boost::replace_all_copy(std::string(without_byte_order_mark(text)), "\r\n", "\n");
+  std::ranges::replace(yaml, '\r', '\n');
+  // yaml-cpp puts another character in the place of one it cannot read, in passwords too, and takes some control
+  // characters for the end of the file.
+  if (const auto offset = std::min(find_invalid_utf8(yaml), yaml.find('\0')); offset != std::string::npos)
+    return {{}, {{place_of(yaml, offset, file_name), "text in UTF-16 or another encoding: save the file as UTF-8"}}};
+  const auto control = std::ranges::find_if(yaml, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n'; });
+  if (const auto offset = static_cast<std::size_t>(control - yaml.begin()); offset < yaml.size())
+    return {{}, {{place_of(yaml, offset, file_name), "a control character: remove it"}}};
   // Each token needs one of these signs. yaml-cpp can queue all tokens of a file, at over 100 bytes each.
   constexpr std::ptrdiff_t signs_max = 400'000;
   const auto is_sign = [](char c) { return std::string_view(",:-?[]{}&*!'\"|>").find(c) != std::string_view::npos; };
@@ -263,16 +215,17 @@ Documents parse_yaml(std::string_view yaml, const std::string& file_name, bool a
             {{{file_name, 0, 0},
               fmt::format("has more than {} signs of YAML, such as colons: {}", signs_max,
                           allows_several ? "leave out other documents" : "shorten its lists")}}};
-  std::istringstream stream{std::string(yaml)};
+  std::istringstream stream(yaml);
   Builder builder(yaml, file_name, allows_several);
   try {
     YAML::Parser parser(stream);
     while (parser.HandleNextDocument(builder)) continue;
-  } catch (const TooLarge& error) {
+  } catch (const Rejection& error) {
     return {{}, {{builder.place(error.mark), error.what()}}};
   } catch (const YAML::Exception& error) {
-    const auto offset = static_cast<std::size_t>(std::max(error.mark.pos, 0));
-    return {{}, syntax_problems(yaml, file_name, builder.place(error.mark), offset, error.msg)};
+    // After a colon yaml-cpp cites the file, and what it cites may be secret.
+    const auto reason = error.msg.substr(0, error.msg.find(':'));
+    return {{}, {{builder.place(error.mark), fmt::format("YAML syntax: {}. {}", reason, syntax_hint)}}};
   }
   return {builder.roots(), {}};
 }

@@ -6,6 +6,8 @@
 #include <iterator>
 #include <sstream>
 
+#include "config/utf8.hpp"
+
 namespace config {
 namespace {
 
@@ -29,16 +31,6 @@ std::string to_utf8(std::u16string_view units) {
     utf::utf_traits<char>::encode(code, std::back_inserter(text));
   }
   return text;
-}
-
-std::string from_utf8_or_latin1(std::string_view text) {
-  for (auto next = text.begin(); next != text.end();) {
-    if (utf::is_valid_codepoint(utf::utf_traits<char>::decode(next, text.end()))) continue;
-    std::u16string units;
-    for (const char byte : text) units += static_cast<unsigned char>(byte);
-    return to_utf8(units);
-  }
-  return std::string(text);
 }
 
 // Consecutive escapes are decoded together because two may form a surrogate pair.
@@ -120,23 +112,11 @@ class Lines {
 
 }  // namespace
 
-std::string apply_byte_order_mark(std::string_view text) {
-  if (text.starts_with("\xef\xbb\xbf")) return std::string(text.substr(3));
-  if (!text.starts_with("\xff\xfe") && !text.starts_with("\xfe\xff")) return std::string(text);
-  const std::size_t high = text[0] == '\xff' ? 1 : 0;
-  const auto byte = [&](std::size_t index) { return static_cast<unsigned char>(text[index]); };
-  std::u16string units;
-  for (std::size_t i = 2; i + 1 < text.size(); i += 2)
-    units += static_cast<char16_t>(byte(i + high) << 8U | byte(i + 1 - high));
-  return to_utf8(units);
-}
-
 Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVerbatim& is_verbatim) {
   if (text.size() > properties_size_max) return {{}, "is larger than 1 MiB"};
-  const auto decoded = apply_byte_order_mark(text);
-  if (decoded.find('\0') != std::string::npos) return {{}, "is binary, not a properties file"};
+  if (text.find('\0') != std::string::npos) return {{}, "is UTF-16 or binary: save it as UTF-8"};
   std::vector<Property> properties;
-  for (Lines lines(decoded); !lines.empty();) {
+  for (Lines lines(without_byte_order_mark(text)); !lines.empty();) {
     const auto line = lines.take();
     if (line.empty() || line[0] == '#' || line[0] == '!' || line == "\\") continue;
     if (properties.size() == properties_count_max) return {{}, "has more than 10000 properties"};
@@ -146,9 +126,11 @@ Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVe
       property.value = property.written;
       property.has_malformed_escape = false;
     } else {
-      property = split(from_utf8_or_latin1(lines.join_continuations(line)));
+      property = split(lines.join_continuations(line));
       if (is_continued(line)) property.is_simple = false;
     }
+    if (find_invalid_utf8(property.key + '=' + property.written) != std::string::npos)
+      return {{}, "has ISO 8859-1 or another encoding in line " + std::to_string(number) + ": save it as UTF-8"};
     property.line = number;
     properties.push_back(std::move(property));
   }

@@ -25,12 +25,9 @@ struct Property {
 // Selects keys whose `key=value` lines have neither escapes nor continuations, as in kcat's files.
 using IsVerbatim = std::function<bool(std::string_view key)>;
 
-// Parses the format of java.util.Properties and keeps repeated keys. The text is UTF-8, or UTF-16 with a byte order
-// mark. Lines that are not valid UTF-8 are ISO 8859-1.
+// Parses the format of java.util.Properties and keeps repeated keys. The text is UTF-8, with or without a byte order
+// mark. Comments may have other bytes.
 Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVerbatim& is_verbatim = {});
-
-// The text without its byte order mark, and in UTF-8 if the mark was that of UTF-16.
-std::string apply_byte_order_mark(std::string_view text);
 
 // Removes spaces and control characters from both ends, as Kafka does with configuration values.
 std::string trim_value(std::string_view text);

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "config/properties.hpp"
+#include "config/utf8.hpp"
 
 namespace config::conversion {
 namespace {
@@ -151,7 +152,7 @@ void Reading::add(Connector connector) {
 void read_input(const InputFile& input, Reading& reading) {
   if (input.text.size() > input_size_max)
     throw UnreadableInput{{{{input.name, 0, 0}, "is larger than 10 MB: give only MirrorMaker's configuration"}}};
-  const auto text = apply_byte_order_mark(input.text);
+  const auto text = without_byte_order_mark(input.text);
   if (is_yaml_or_json(text))
     read_documents(text, input.name, reading);
   else

@@ -72,16 +72,18 @@ TEST_CASE("the properties parser agrees with java.util.Properties on generated f
   CHECK(count == 10000);
 }
 
-TEST_CASE("a client file may be UTF-8 or UTF-16 or Latin-1") {
-  for (const auto& text :
-       {"k=\xc3\xa9 "s, "\xef\xbb\xbfk=\xc3\xa9"s, "k=\xe9"s, "\xff\xfek\0=\0\xe9\0"s, "\xfe\xff\0k\0=\0\xe9"s})
+TEST_CASE("a client file is UTF-8, except in its comments") {
+  for (const auto* text : {"k=\xc3\xa9 ", "\xef\xbb\xbfk=\xc3\xa9\r\n", "# \xe9\rk=\xc3\xa9"})
     CHECK(parse(text).value("k") == "\xc3\xa9");
+  for (const auto* text : {"\nk=\xe9", "\n\xe9=v", "\nsasl.password=\xe9", "\nk=a\\\n\xe9"})
+    CHECK(lines(parse(text).problems) == Lines{"c: has ISO 8859-1 or another encoding in line 2: save it as UTF-8"});
+  for (const auto& text : {"\xff\xfek\0=\0\xe9\0"s, "\0k\0=\0v"s})
+    CHECK(lines(parse(text).problems) == Lines{"c: is UTF-16 or binary: save it as UTF-8"});
 }
 
-TEST_CASE("directories and oversized or binary client files are errors") {
+TEST_CASE("directories and oversized client files are errors") {
   CHECK(lines(read_client_file("/", environment()).problems) == Lines{"/: cannot be read: Is a directory"});
   CHECK(read_small_file("/dev/zero").problem == "is larger than 1 MiB");
-  CHECK(lines(parse("a=\0"s).problems) == Lines{"c: is binary, not a properties file"});
   std::string many;
   for (std::size_t i = 0; i <= properties_count_max; ++i) many += "a\n";
   CHECK(lines(parse(many).problems) == Lines{"c: has more than 10000 properties"});

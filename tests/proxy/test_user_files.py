@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import socket
+import subprocess
 import unittest
 
 from tests.proxy.identify_case import MARK, IdentifyCase, plain_login, put
@@ -41,6 +42,20 @@ class Findings(IdentifyCase):
         self.assertEqual(self.principal(self.log_in("shop")), "ANONYMOUS")
         wait_for_log(self.proxy, "shop.properties:1:1", "acts as ANONYMOUS")
         self.assertEqual(self.metric("user_file_problems"), 1)
+
+    def test_a_file_in_another_encoding_is_refused_and_works_after_iconv(self):
+        encodings = {"shop": "UTF-16", "billing": "ISO-8859-1"}
+        for user, encoding in encodings.items():
+            text = f'sasl.jaas.config=a.B required username="{user}" password="{MARK}\u00e9";\r\n'
+            (self.passwords / f"{user}.properties").write_text(text, encoding)
+        output = self.check()[1]
+        self.assertIn("shop.properties is UTF-16 or binary: save it as UTF-8", output)
+        self.assertIn("billing.properties has ISO 8859-1 or another encoding in line 1", output)
+        for user, encoding in encodings.items():
+            path = self.passwords / f"{user}.properties"
+            subprocess.run(["iconv", "-f", encoding, "-t", "UTF-8", "-o", path, path], check=True, timeout=TIMEOUT)
+        self.start()
+        self.assertTrue(all(self.may_log_in(user, f"{MARK}\u00e9") for user in encodings))
 
     def test_no_secret_is_on_the_admin_endpoint(self):
         put(self.logins, "billing", f"security.protocol=SASL_PLAINTEXT\nsasl.username=bsasl.password={MARK}\n{MARK}\n")

@@ -13,12 +13,6 @@ std::string sample(const std::string& name) {
   return text.str();
 }
 
-std::string in_utf16(const std::string& ascii) {
-  std::string text = "\xff\xfe";
-  for (const char c : ascii) text.append({c, '\0'});
-  return text;
-}
-
 std::string repeated(const std::string& piece, int count) {
   std::string text;
   for (int i = 0; i < count; ++i)
@@ -38,7 +32,7 @@ TEST_CASE("the three forms convert alike, with any line ends, byte order mark an
     return boost::replace_all_copy(text, piece, replacement);
   };
   for (const auto& variant :
-       {text, with("\n", "\r\n"), "\xef\xbb\xbf" + with("\n", "\r\n"), in_utf16(text), "\n\n" + with(", ", "  ,   "),
+       {text, with("\n", "\r\n"), "\xef\xbb\xbf" + with("\n", "\r\n"), with("\n", "\r"), "\n\n" + with(", ", "  ,   "),
         with(" = ", "="), with(" = ", "\t:\t"), with(": ", ":    "), with("\": ", "\":"),
         name.ends_with(".json") ? with("  ", "\t") : with("true\n", "true  \n\n")}) {
     INFO(variant);
@@ -96,9 +90,9 @@ TEST_CASE("no report has a value or a stray secret, and only client files have s
 TEST_CASE("malformed input is unreadable, with its place") {
   CHECK_THAT(Converted("{\n\"a\": [\n}").unreadable(), mentions("input:3:"));
   CHECK_THAT(Converted("```json\n" + connector_json("")).unreadable(),
-             mentions("input:1:1: YAML syntax: a Markdown code fence"));
+             mentions("input:1:1: YAML syntax") && mentions("Markdown"));
   CHECK_THAT(dedicated("x=C:\\users").unreadable(), mentions("input:5:1: a malformed"));
-  CHECK_THAT(Converted(std::string("PK\0\0", 4)).unreadable(), mentions("is binary"));
+  CHECK_THAT(Converted(std::string("PK\0\0", 4)).unreadable(), mentions("is UTF-16 or binary"));
   CHECK_THAT(Converted("kind: KafkaMirrorMaker2\n{{- if .Values.x }}\nspec: {}\n").unreadable(),
              mentions("rendered file"));
 }

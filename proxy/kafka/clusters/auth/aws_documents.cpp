@@ -7,6 +7,7 @@
 #include <boost/json/parse.hpp>
 #include <ctime>
 
+#include "config/utf8.hpp"
 #include "proxy/kafka/clusters/login.hpp"
 
 namespace proxy::auth {
@@ -64,9 +65,8 @@ std::string without_comment(const std::string& value) {
 
 // It takes what either AWS's Java library or its command line tool does.
 void read_aws_profile(std::string_view text, std::string_view section, AwsProfile& profile) {
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   std::vector<std::string> lines;
-  boost::split(lines, text, [](char c) { return c == '\r' || c == '\n'; });
+  boost::split(lines, config::without_byte_order_mark(text), [](char c) { return c == '\r' || c == '\n'; });
   bool is_inside = false, is_nested = false;
   for (auto& line : lines) {
     const bool is_indented = line.starts_with(' ') || line.starts_with('\t');
