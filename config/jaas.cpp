@@ -8,6 +8,9 @@
 namespace config {
 namespace {
 
+constexpr std::string_view option_form =
+    R"(write name="value" in straight quotes, with \\\\ for a backslash and \\" for a quote)";
+
 // Quotes, escapes and comments are those of java.io.StreamTokenizer, which Kafka uses. Unquoted words may contain more
 // characters than there.
 class Tokenizer {
@@ -110,7 +113,7 @@ Parsed<JaasEntry> parse_jaas(std::string_view text) {
       return {{}, "must end with a semicolon; end a line with a backslash to continue it, with no space behind that"};
     const auto name = tokens.word();
     const auto value = name && tokens.accept('=') ? tokens.word() : std::nullopt;
-    if (!value) return {{}, "has a malformed option " + std::to_string(number) + ": write name=\"value\""};
+    if (!value) return {{}, "has a malformed option " + std::to_string(number) + ": " + std::string(option_form)};
     entry.options[*name] = *value;
   }
   if (!tokens.at_end())

@@ -38,7 +38,6 @@ std::string value_typo(const std::string& text, const config::Property& line) {
            R"(^(\$|\{[$a-z]+:)[\w.:/ ${(-]+[})]+$|^\{\{.*\}\}$|^\$[A-Z_]{2,}$|^\$[A-Z]+_[A-Z0-9_]+$|^<[\w .:/#-]+>$|^%[A-Z_]+%$)"),
        true, "is a placeholder: write the value, or ${PROVIDER:KEY} with config.providers"},
       {boost::regex(R"(^".*"$|^'.*'$)"), false, "has quotes, which would be part of it: remove them"},
-      {boost::regex("^\xe2\x80[\x9c\x9d].*\xe2\x80\x9d$"), true, "has typographic quotes, which would be part of it"},
       {boost::regex(R"(^#\s|\s(#|//|;))"), false,
        "has a comment, which would be part of it: move that to a line of its own"},
       {boost::regex(R"((sasl|ssl|security|config|bootstrap|client|group)\.[a-z.]+ ?=|\b(password|username)=)"), true,
@@ -75,11 +74,7 @@ std::string choice_typo(const std::string& key, const std::string& value) {
 }
 
 std::string jaas_typo(const std::string& text) {
-  auto entry = config::parse_jaas(text);
-  // A semicolon too few or too many, or a comment behind it, leaves no doubt about the values.
-  static const boost::regex ending(R"(";[; ]*(#[^"]*)?$)");
-  if (!entry.value) entry = config::parse_jaas(boost::regex_replace(text, ending, "\";"));
-  if (!entry.value && text.find(';') == std::string::npos) entry = config::parse_jaas(text + ";");
+  const auto entry = config::parse_jaas(text);
   if (!entry.value) return "sasl.jaas.config " + entry.problem;
   for (const auto& option : entry.value->options) {
     const auto& name = option.first;

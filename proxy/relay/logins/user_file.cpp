@@ -80,11 +80,6 @@ class FileJudge {
     if (!refusals_.empty() && use.clusters.empty() && is_password_withdrawn(file_))
       return {JudgedFile::Content(), {refusals_}};
     if (!refusals_.empty()) return {.findings = {refusals_}};
-    if (const auto* jaas = file_.find("sasl.jaas.config");
-        jaas != nullptr && std::ranges::any_of(jaas->written, [](unsigned char byte) { return byte > '~'; }))
-      findings_.warnings.insert(at(
-          jaas->line,
-          R"(sasl.jaas.config has characters outside ASCII. Java reads a UTF-8 file as ISO 8859-1, and then sends other text than mirrorpid reads. Write what the client sends as escapes, such as \u00c3\u00a4 for an a with umlaut in such a file)"));
     return {std::move(content), findings_};
   }
 

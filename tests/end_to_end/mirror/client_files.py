@@ -95,7 +95,7 @@ class ClientFiles:
             "unquoted": self.plain(f"username=mirror password={PASSWORD}"),
             "stored-by-java": baseline.replace('="', '\\="'),
             "escapes": self.plain(f'username="escaped" password="{_ESCAPED}"'),
-            "literal-backslash": self.plain(rf'username="slash" password="{MARK}\n"'),
+            "literal-backslash": self.sasl("PLAIN") + f"sasl.username=slash\nsasl.password={MARK}\\n\n",
             "colons": "\n".join(line.replace("=", ": ", 1) for line in baseline.splitlines()),
             "padded": self.sasl("PLAIN") + f"sasl.username=padded\nsasl.password: {MARK}==\n",
             "windows": "\ufeff# Notepad\r\n" + baseline.replace("\n", "\r\n"),

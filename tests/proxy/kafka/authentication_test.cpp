@@ -1,4 +1,5 @@
 #include <atomic>
+#include <boost/algorithm/string/replace.hpp>
 #include <semaphore>
 
 #include "proxy/kafka/clusters/auth/client_properties.hpp"
@@ -31,15 +32,21 @@ std::string jaas_with(const std::string& password) {
 
 }  // namespace
 
-TEST_CASE("a JAAS password that was not written by Java's rules keeps its backslashes") {
-  for (const auto* password :
-       {R"(a\b)", R"(a\\b)", R"(a\nb)", R"(a\user)", R"(a\)", R"(a\\)", R"(a\=)", "${a:b}", " a "})
-    for (const auto* end : {";", ""}) CHECK(login_from(jaas_with(password) + end).password == password);
+TEST_CASE("a JAAS password with a backslash that Java would drop is refused, and both remedies keep it") {
+  const std::string password = GENERATE(R"(a\b)", R"(a\\b)", R"(a\nb)", R"(a\user)", R"(a\)", R"(a\\)", R"(a\=)");
+  config::Cluster cluster;
+  CHECK_THAT(apply_text(jaas_with(password) + ";", cluster).problems.at(0),
+             mentions("c:3:1: sasl.jaas.config") && mentions(R"(\\\\ for a backslash)"));
+  CHECK_FALSE(Settings(cluster).has("sasl.password"));
+  CHECK(login_from(jaas_with(boost::replace_all_copy(password, "\\", R"(\\\\)")) + ";").password == password);
+  CHECK(login_from(plain + "sasl.username=u\nsasl.password=" + password).password == password);
 }
 
 TEST_CASE("a JAAS password that was written for Java is unescaped twice") {
   CHECK(login_from(jaas_with(R"(a\\"b\\\\c\u00e9)") + ";").password == "a\"b\\c\xc3\xa9");
-  CHECK(login_from(jaas_with(R"(a\=)") + ";\nmax.poll.records=1").password == "a=");
+  CHECK(login_from(plain + R"(sasl.jaas.config=M required username\="u" password\="a\=";)").password == "a=");
+  CHECK(login_from(plain + R"(sasl.jaas.config: M required username="u" password="a\\=";)").password == "a=");
+  CHECK(login_from(jaas_with("a\u00a0=\u201c") + ";").password == "a\u00a0=\u201c");
 }
 
 TEST_CASE("a cluster's client properties override its client file") {
@@ -57,10 +64,12 @@ TEST_CASE("an override replaces the file's other spellings of the same setting")
 
 TEST_CASE("irrelevant keys get one note, which shows no stray text") {
   config::Cluster cluster;
-  const auto report =
-      apply_text(plain + "acks=0\nkey.serializer=x\nopen.sesame==\nclient.id=c\ntransactional.id=t", cluster);
-  CHECK(report.notes == std::vector<std::string>{
-                            "c: ignoring settings that do not apply: acks, key.serializer, line 5, transactional.id"});
+  const auto report = apply_text(
+      plain + "acks=0\nkey.serializer=x\nopen.sesame==\nclient.id=c\ntransactional.id=t\ngroup.instance.id=i", cluster);
+  CHECK(
+      report.notes ==
+      std::vector<std::string>{
+          "c: ignoring settings that do not apply: acks, key.serializer, line 5, transactional.id, group.instance.id"});
   CHECK(cluster.client.size() == 3);
 }
 
@@ -83,6 +92,11 @@ TEST_CASE("a security setting that cannot be honoured is an error without its va
       {"sesame", "c:1:1: expected name=value"},
       {plain + "sasl.passwordsesame=a", "c:3:1: this security setting"},
       {plain + "sasl.jaas.config=M required\npassword=\"sesame\";", "semicolon"},
+      {jaas_with("sesame"), "must end with a semicolon"},
+      {plain + "sasl.jaas.config=M required username=u password=\u201csesame\u201d;",
+       "c:3:1: this line has a no-break"},
+      {plain + "sasl.password=sesame\u00a0", "c:3:1: this line has a no-break"},
+      {plain + "\u00a0sasl.password=sesame", "c:3:1: this line has a no-break"},
       {plain, "needs username and password"},
       {tls + "ssl.engine.factory.class=sesame", "ssl.engine.factory.class"},
       {tls + "ssl.keystore.type=PKCS11", "ssl.keystore.type"},

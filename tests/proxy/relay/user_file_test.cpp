@@ -135,16 +135,12 @@ TEST_CASE("a placeholder is no password, unless a provider gives it") {
   CHECK(odd.content.value_or(JudgedFile::Content()).password == "\"${x:y}\"");
 }
 
-TEST_CASE("an application's whole file is taken without a finding, and text that Java reads otherwise gets a warning") {
+TEST_CASE("an application's whole file is taken without a finding") {
   const auto whole = judged(with(
       "PLAIN",
       "group.protocol=consumer\nssl.protocol=TLSv1.3\nsql.password=x\nkey.serializer=a.B\nschema.registry.url=u\n" +
           jaas(R"(username="$ConnectionString" password="Endpoint=sb://a/;Key= #${/+=")")));
   CHECK((whole.findings.problems.empty() && whole.findings.warnings.empty()));
-  CHECK(says(judged(with("PLAIN", jaas("username=shop password=\"k\xc3\xa4se\""))).findings.warnings, "ISO 8859-1"));
-  const auto escaped = judged(with("PLAIN", jaas(R"(username=shop password="\u00c3\u00a4")")));
-  CHECK(escaped.findings.warnings.empty());
-  CHECK(escaped.content.value_or(JudgedFile::Content()).password == "\xc3\x83\xc2\xa4");
 }
 
 TEST_CASE("no typo admits another password, or changes the principal in silence") {

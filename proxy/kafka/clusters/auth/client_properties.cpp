@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/predicate.hpp>
+#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 #include <span>
 
@@ -21,27 +22,11 @@ using config::Property;
 constexpr auto npos = std::string::npos;
 
 // An application's producer and consumer settings, which would disturb group membership or the state topic.
-constexpr std::string_view application_prefixes[] = {"acks",
-                                                     "allow.auto.",
-                                                     "auto.",
-                                                     "batch.",
-                                                     "compression.",
-                                                     "delivery.",
-                                                     "enable.auto.",
-                                                     "enable.idempotence",
-                                                     "fetch.",
-                                                     "group.id",
-                                                     "group.protocol",
-                                                     "group.remote.",
-                                                     "isolation.",
-                                                     "linger.",
-                                                     "max.in.flight",
-                                                     "max.partition.",
-                                                     "max.poll.",
-                                                     "partition",
-                                                     "request.required.",
-                                                     "retries",
-                                                     "transaction"};
+constexpr std::string_view application_prefixes[] = {
+    "acks",          "allow.auto.",        "auto.",   "batch.",        "compression.",      "delivery.",
+    "enable.auto.",  "enable.idempotence", "fetch.",  "group.id",      "group.instance.id", "group.protocol",
+    "group.remote.", "isolation.",         "linger.", "max.in.flight", "max.partition.",    "max.poll.",
+    "partition",     "request.required.",  "retries", "transaction"};
 
 // Tuning of the JVM's login threads, and settings of brokers. Neither changes who is trusted or authenticated.
 constexpr std::string_view harmless_security_prefixes[] = {"sasl.enabled.mechanisms",
@@ -87,25 +72,26 @@ bool has_printable_key(const Property& property) {
          (key.find('.') != npos || key == "acks" || key == "retries");
 }
 
-std::string verbatim_option(const std::string& jaas, const std::string& name) {
-  const auto option = jaas.find(name + "=\"");
-  if (option == npos) return "";
-  const auto begin = option + name.size() + 2;
-  return jaas.substr(begin, jaas.find('"', begin) - begin);
+// Java drops or reinterprets a backslash that is not part of \\\\, \\" or \uXXXX, so a password that was typed as it is
+// would silently become another. Lines that Java has stored have \= before their values, and are not in doubt.
+bool has_doubtful_backslash(std::string jaas) {
+  const auto has_backslash = [&](const char* option) {
+    const auto begin = jaas.find(option);
+    return begin != npos && jaas.find('\\', begin) < jaas.find('"', jaas.find('"', begin) + 1);
+  };
+  if (!has_backslash("username=\"") && !has_backslash("password=\"")) return false;
+  for (const auto* escape : {R"(\\\\)", R"(\\")", "\\u"}) boost::replace_all(jaas, escape, " ");
+  return jaas.find('\\') != npos;
 }
 
-// Whether each backslash is one that Java needs in a JAAS value: for a backslash, a quote or a Unicode character.
-bool has_only_needed_escapes(std::string_view written) {
-  for (auto at = written.find('\\'); at != npos; at = written.find('\\')) {
-    written.remove_prefix(at);
-    if (written.starts_with(R"(\\\\)"))
-      written.remove_prefix(4);
-    else if (written.starts_with(R"(\\")") || written.starts_with("\\u"))
-      written.remove_prefix(2);
-    else
-      return false;
+// Web pages and word processors leave these characters, and a key or password would silently include them.
+bool has_pasted_character(std::string_view line) {
+  constexpr std::string_view pasted[] = {"\u00a0", "=\u201c", "=\u201d", "=\u201e", "=\u2018", "= \u201c", "=\u00ab"};
+  for (bool is_quoted = false; !line.empty(); line.remove_prefix(1)) {
+    if (line[0] == '"') is_quoted = !is_quoted;
+    if (!is_quoted && has_prefix(line, pasted)) return true;
   }
-  return true;
+  return false;
 }
 
 class Translation {
@@ -196,9 +182,13 @@ class Translation {
   void translate(const Property& property) {
     const auto& key = property.key;
     if (key == "bootstrap.servers" || key == "metadata.broker.list" || key.starts_with("config.providers")) return;
+    const bool may_matter =
+        is_security_property(key) || is_for_registry(key) || (has_pasted_character(key) && !property.value.empty());
+    if (may_matter && has_pasted_character(key + '=' + property.written))
+      return fail(property.line,
+                  "this line has a no-break space or a typographic quote: replace it with an ordinary one. "
+                  "If it is part of a secret, read that through a config provider");
     if (key == "sasl.jaas.config" && uses_sasl() && !property.value.empty()) return translate_login(property);
-    // Instances that share an application's static member id would fence each other.
-    if (key == "group.instance.id" && !is_basic_file()) return ignored_.push_back(&property);
     if (is_supported_property(key) || is_for_registry(key)) return translate_security(property);
     if (uses_msk_iam() && is_msk_class(property.value)) return;  // built in
     if (is_security_property(key) && !is_harmless(property) && key.ends_with(".class") && is_msk_class(property.value))
@@ -244,43 +234,12 @@ class Translation {
     add(key, skips_host_check ? "none" : property.value, property.line);
   }
 
-  // Earlier versions read only such files, and took the text between the quotes of a JAAS option verbatim.
-  bool is_basic_file() const {
-    return std::ranges::all_of(file_.properties, [&](const Property& property) {
-      constexpr std::string_view java_keys[] = {"sasl.jaas.config", "sasl.login.callback.handler.class",
-                                                "sasl.oauthbearer.token.endpoint.url", "ssl.truststore.location"};
-      if (!property.is_simple || property.key == "ssl.keystore.password") return false;
-      if (property.key.ends_with("store.type")) return property.value == "PEM";
-      return has_prefix(property.key, java_keys) || ask_librdkafka(property) != RD_KAFKA_CONF_UNKNOWN;
-    });
-  }
-
-  // Keeps the meaning of a basic file whose JAAS entry was not written by Java's rules.
-  bool take_verbatim_login(const Property& jaas, bool is_valid) {
-    if (!is_basic_file() || uses_msk_iam()) return false;
-    if (mechanism() == "OAUTHBEARER") return !is_valid && uses_token_file();
-    const auto username = verbatim_option(jaas.written, "username"),
-               password = verbatim_option(jaas.written, "password");
-    if ((username.empty() && !file_.find("sasl.username")) || (password.empty() && !file_.find("sasl.password")))
-      return false;
-    const bool has_backslash = (username + password).find('\\') != npos;
-    const bool is_verbatim = !is_valid || (has_backslash && !has_only_needed_escapes(jaas.written));
-    if (has_backslash)
-      report_.notes.push_back(at_line(
-          jaas.line,
-          fmt::format("backslashes in sasl.jaas.config are read {}; sasl.username and sasl.password need no escapes",
-                      is_verbatim ? "literally, unlike in Java" : "as Java's escapes")));
-    if (!is_verbatim) return false;
-    if (has_backslash) report_.doubts.push_back(report_.notes.back());
-    if (!username.empty()) add("sasl.username", username, jaas.line);
-    if (!password.empty()) add("sasl.password", password, jaas.line);
-    return true;
-  }
-
   void translate_login(const Property& jaas) {
-    auto entry = config::parse_jaas(jaas.value);
-    if (jaas.has_malformed_escape) entry = {{}, "has a malformed \\uXXXX escape"};
-    if (take_verbatim_login(jaas, entry.value.has_value())) return;
+    if (jaas.has_malformed_escape || (jaas.is_simple && has_doubtful_backslash(jaas.written)))
+      return fail(jaas.line,
+                  R"(sasl.jaas.config has a backslash that Java would drop or reject: write \\\\ for a )"
+                  R"(backslash and \\" for a quote, or use sasl.username and sasl.password, which need no escapes)");
+    const auto entry = config::parse_jaas(jaas.value);
     if (!entry.value) return fail(jaas.line, "sasl.jaas.config " + entry.problem);
     const auto properties = translate_jaas(*entry.value, uses_msk_iam() ? "AWS_MSK_IAM" : mechanism());
     if (!properties) return fail(jaas.line, properties.error().reason);
