@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <boost/locale/utf.hpp>
 #include <cerrno>
 #include <condition_variable>
 #include <cstdlib>
@@ -51,22 +51,13 @@ std::string timestamp() {
 
 // The size of the UTF-8 character that begins `text`, or 0 if it is invalid or must be escaped.
 std::size_t printable_character_size(std::string_view text) {
-  const auto first = static_cast<unsigned char>(text.front());
-  if (first < 0x80) return first >= ' ' && first != 0x7f ? 1 : 0;
-  const auto size = static_cast<std::size_t>(std::countl_one(first));
-  if (size < 2 || size > 4 || size > text.size()) return 0;
-  std::uint32_t code = first & (0x7fU >> size);
-  for (const char c : text.substr(1, size - 1)) {
-    const auto next = static_cast<unsigned char>(c);
-    if ((next & 0xc0U) != 0x80U) return 0;
-    code = code << 6 | (next & 0x3fU);
-  }
-  constexpr std::uint32_t lowest_of_size[] = {0, 0, 0x80, 0x800, 0x10000};  // a lower code is an overlong encoding
+  namespace utf = boost::locale::utf;
+  auto end = text.begin();
+  const auto code = utf::utf_traits<char>::decode(end, text.end());
   const auto within = [code](std::uint32_t low, std::uint32_t high) { return code >= low && code <= high; };
-  const bool is_valid = within(lowest_of_size[size], 0x10ffff) && !within(0xd800, 0xdfff);
-  // C1 controls; line separators and bidirectional overrides; bidirectional isolates.
-  const bool is_control = within(0x80, 0x9f) || within(0x2028, 0x202e) || within(0x2066, 0x2069);
-  return is_valid && !is_control ? size : 0;
+  // C0 and C1 controls; line separators and bidirectional overrides; bidirectional isolates.
+  const bool is_control = code < ' ' || within(0x7f, 0x9f) || within(0x2028, 0x202e) || within(0x2066, 0x2069);
+  return utf::is_valid_codepoint(code) && !is_control ? static_cast<std::size_t>(end - text.begin()) : 0;
 }
 
 // Values come from peers: not longer than a line should have, and ASCII, so that a line of JSON is JSON.

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "config/types/merge.hpp"
+#include "proxy/base/ascii.hpp"
 #include "proxy/checks/finding_json.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 #include "proxy/jobs/mirror/assessment/instance_view.hpp"
@@ -155,9 +156,7 @@ void add_mirror_series(CopySeries& series, const MirrorStatus& status, Date now)
 // Prometheus refuses a whole page with a label that is not UTF-8.
 std::string reason_label(const std::string& reason) {
   constexpr std::size_t size_max = 400;
-  auto label = reason.substr(0, size_max);
-  std::ranges::replace_if(label, [](char c) { return c < ' ' || c > '~'; }, '?');
-  return label;
+  return as_ascii(reason.substr(0, size_max));
 }
 
 double seconds_behind(const FollowingGroup& group, Date now) {

@@ -6,6 +6,8 @@
 #include <stdexcept>
 
 #include "codec/crc32c.hpp"
+#include "config/utf8.hpp"
+#include "proxy/base/ascii.hpp"
 #include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy::switching {
@@ -162,17 +164,9 @@ ClientReport read_client_report(const json::value& value) {
   return report;
 }
 
-// Client ids are any bytes, and JSON must be UTF-8.
-std::string as_ascii(std::string text) {
-  std::ranges::replace_if(text, [](char one) { return one < ' ' || one > '~'; }, '?');
-  return text;
-}
-
-// Names keep their UTF-8, because ACLs are matched against them.
+// JSON must be UTF-8. Names that are UTF-8 stay as they are, because ACLs are matched against them.
 std::string as_text(const std::string& name) {
-  boost::system::error_code error;
-  json::parse(json::serialize(json::value(name)), error);
-  return error ? as_ascii(name) : name;
+  return config::find_invalid_utf8(name) == std::string::npos ? name : as_ascii(name);
 }
 
 PreparedGroups read_prepared_groups(const json::value& value) {
