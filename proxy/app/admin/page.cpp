@@ -1,14 +1,13 @@
 #include "proxy/app/admin/page.hpp"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
-#include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
 #include "proxy/base/recent.hpp"
+#include "proxy/kafka/identity/scram.hpp"
 
 namespace proxy {
 
@@ -22,11 +21,7 @@ namespace {
 std::string hash_between(std::string_view begin, std::string_view end) {
   const auto from = page_html.find(begin) + begin.size();
   const auto text = page_html.substr(from, page_html.find(end, from) - from);
-  std::array<unsigned char, 32> digest{};
-  EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
-  std::array<unsigned char, 45> base64{};  // with a final 0
-  EVP_EncodeBlock(base64.data(), digest.data(), static_cast<int>(digest.size()));
-  return fmt::format("'sha256-{}'", reinterpret_cast<const char*>(base64.data()));
+  return fmt::format("'sha256-{}'", scram::to_base64(scram::digest(scram::Hash::sha256, text)));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/auth/credential_cache.hpp"
+#include "proxy/kafka/identity/scram.hpp"
 
 namespace proxy::auth {
 namespace {
@@ -39,9 +40,8 @@ Sha256 hmac_sha256(const Key& key, std::string_view text) {
 }
 
 std::string unpadded_base64url(std::string_view text) {
-  std::string encoded((text.size() + 2) / 3 * 4 + 1, '\0');
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(encoded.data()), octets(text), static_cast<int>(text.size()));
-  encoded.resize((text.size() * 4 + 2) / 3);
+  auto encoded = scram::to_base64(text);
+  std::erase(encoded, '=');
   std::ranges::replace(encoded, '+', '-');
   std::ranges::replace(encoded, '/', '_');
   return encoded;
