@@ -1,6 +1,5 @@
 #include "config/parse.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -14,6 +13,8 @@
 #include <limits>
 #include <span>
 #include <system_error>
+
+#include "config/network.hpp"
 
 namespace config {
 
@@ -101,11 +102,8 @@ std::optional<std::string> within(std::uint64_t value, std::uint64_t low, std::u
   return fmt::format("is out of range: {} to {}", shown(low, units), shown(high, units));
 }
 
-bool is_ip_address(const std::string& host, int family) {
-  in6_addr address = {};
-  // A zone (fe80::1%eth0) says which interface; inet_pton knows none.
-  const std::string without_zone = family == AF_INET6 ? host.substr(0, host.find('%')) : host;
-  return inet_pton(family, without_zone.c_str(), &address) == 1;
+bool is_ipv6_address(std::string_view host) {
+  return host.find(':') != std::string_view::npos && parse_ip_address(std::string(host));
 }
 
 // Underscores are no part of host names, but of many names that containers have.
@@ -127,11 +125,9 @@ bool is_host_name(std::string_view host) {
 Parsed<std::string> parse_host(std::string_view text, bool bracketed) {
   const std::string host(text);
   if (host.empty()) return {{}, "has an empty host"};
-  if (bracketed) {
-    if (!is_ip_address(host, AF_INET6)) return {{}, "has no IPv6 address between its brackets"};
-  } else if (!is_ip_address(host, AF_INET) && !is_host_name(host)) {
+  if (bracketed && !is_ipv6_address(host)) return {{}, "has no IPv6 address between its brackets"};
+  if (!parse_ip_address(host) && !is_host_name(host))
     return {{}, "has a host that is neither an IP address nor a host name"};
-  }
   return {host, {}};
 }
 
@@ -230,7 +226,7 @@ Parsed<std::string> parse_advertised_host(std::string_view text) {
   const std::string_view inner = bracketed ? text.substr(1, text.size() - 2) : text;
   if (!bracketed && parse_host_port(text).value)
     return {{}, "must be a host alone: the ports follow from first_port. For one shared port, put {node} in the name"};
-  auto parsed = parse_host(inner, bracketed || is_ip_address(std::string(inner), AF_INET6));
+  auto parsed = parse_host(inner, bracketed || is_ipv6_address(inner));
   if (parsed.value && is_wildcard(*parsed.value)) return {{}, std::string(wildcard_problem)};
   return parsed;
 }
