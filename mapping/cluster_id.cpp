@@ -1,5 +1,7 @@
 #include "mapping/cluster_id.hpp"
 
+#include <boost/endian/conversion.hpp>
+
 #include "mapping/base64url.hpp"
 
 namespace mapping {
@@ -9,19 +11,15 @@ std::optional<ClusterId> ClusterId::parse(std::string_view text) {
   const auto bytes = base64url::decode(text);
   if (!bytes) return std::nullopt;
   ClusterId id;
-  for (std::size_t i = 0; i < bytes->size(); ++i) {
-    auto& half = i < 8 ? id.most_significant_ : id.least_significant_;
-    half = half << 8 | std::to_integer<std::uint64_t>((*bytes)[i]);
-  }
+  id.most_significant_ = boost::endian::load_big_u64(reinterpret_cast<const unsigned char*>(bytes->data()));
+  id.least_significant_ = boost::endian::load_big_u64(reinterpret_cast<const unsigned char*>(bytes->data() + 8));
   return id;
 }
 
 std::string ClusterId::text() const {
   base64url::Bits128 bytes{};
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    const auto half = i < 8 ? most_significant_ : least_significant_;
-    bytes[i] = static_cast<std::byte>(half >> (56 - 8 * (i % 8)));
-  }
+  boost::endian::store_big_u64(reinterpret_cast<unsigned char*>(bytes.data()), most_significant_);
+  boost::endian::store_big_u64(reinterpret_cast<unsigned char*>(bytes.data() + 8), least_significant_);
   const auto text = base64url::encode(bytes);
   return {text.begin(), text.end()};
 }

@@ -1,5 +1,7 @@
 #pragma once
 #include <array>
+#include <bit>
+#include <boost/endian/conversion.hpp>
 #include <cstdint>
 #include <span>
 
@@ -54,15 +56,11 @@ inline std::span<const std::byte> id_bytes(const codec::RecordContent& content, 
 }
 
 inline Id decode_id(std::span<const std::byte> bytes) {
-  std::uint32_t id = 0;
-  for (const auto byte : bytes) id = id << 8U | std::to_integer<std::uint32_t>(byte);
-  return static_cast<Id>(id);
+  return boost::endian::load_big_s32(reinterpret_cast<const unsigned char*>(bytes.data()));
 }
 
 inline std::array<std::byte, sizeof(Id)> encode_id(Id id) {
-  const auto bits = static_cast<std::uint32_t>(id);
-  return {static_cast<std::byte>(bits >> 24U), static_cast<std::byte>(bits >> 16U), static_cast<std::byte>(bits >> 8U),
-          static_cast<std::byte>(bits)};
+  return std::bit_cast<std::array<std::byte, sizeof(Id)>>(boost::endian::native_to_big(id));
 }
 
 // Some serializers put the id into a header instead, where it is not translated.
