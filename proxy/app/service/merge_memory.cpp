@@ -2,7 +2,7 @@
 
 #include <malloc.h>
 
-#include "proxy/base/container_memory.hpp"
+#include "proxy/base/container_limits.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/record_budget.hpp"
 

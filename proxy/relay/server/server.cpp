@@ -5,8 +5,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cmath>
-#include <fstream>
 #include <map>
 #include <tuple>
 
@@ -17,6 +15,7 @@
 #include "config/load.hpp"
 #include "config/server_names.hpp"
 #include "mapping/cluster_id.hpp"
+#include "proxy/base/container_limits.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
@@ -32,19 +31,6 @@ std::optional<std::int16_t> denied_api(const std::string& name) {
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), key);
   if (error == std::errc{} && end == name.data() + name.size() && key >= 0) return key;
   return codec::api_key(name);
-}
-
-// As many as may run at a time: a container's quota counts, not the cores of its host.
-std::size_t cores() {
-  const auto all = std::max(1u, std::thread::hardware_concurrency());
-  double quota = 0, period = 0;
-  std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period;  // "max 100000" without one
-  if (quota == 0) {                                            // control groups of version 1; -1 without one
-    std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_quota_us") >> quota;
-    std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_period_us") >> period;
-  }
-  if (quota <= 0 || period <= 0) return all;
-  return std::clamp<std::size_t>(static_cast<std::size_t>(std::ceil(quota / period)), 1, all);
 }
 
 void add_problem(std::vector<std::string>& problems, const config::Place& place, std::string message) {
@@ -256,7 +242,7 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor, std::siz
   if (config_.state && !config_.sources.empty()) store_ = shared_store_->open();
   if (auto bound = listeners_.bind(open, held_by_others); !bound) return bound;
   context_.listeners = listeners_.endpoints();
-  const auto threads = config_.limits.threads > 0 ? config_.limits.threads : cores();
+  const auto threads = config_.limits.threads > 0 ? config_.limits.threads : container_cores();
   const auto route = std::make_shared<const Route>(Route{upstreams_.front()});
   for (std::size_t i = 0; i < threads; ++i)
     workers_.push_back(std::make_unique<Worker>(

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <thread>
 
-#include "proxy/base/container_memory.hpp"
+#include "proxy/base/container_limits.hpp"
 #include "proxy/kafka/net/event_loop.hpp"
 #include "tests/support/catch.hpp"
 

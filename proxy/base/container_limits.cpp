@@ -1,7 +1,10 @@
-#include "proxy/base/container_memory.hpp"
+#include "proxy/base/container_limits.hpp"
 
+#include <algorithm>
+#include <cmath>
 #include <fstream>
 #include <string>
+#include <thread>
 
 namespace proxy {
 
@@ -23,6 +26,18 @@ std::optional<std::uint64_t> container_memory(const std::filesystem::path& root)
     }
   }
   return lowest < unlimited ? std::optional(lowest) : std::nullopt;
+}
+
+std::size_t container_cores() {
+  const auto all = std::max(1U, std::thread::hardware_concurrency());
+  double quota = 0, period = 0;
+  std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period;  // "max 100000" without one
+  if (quota == 0) {                                            // control groups of version 1; -1 without one
+    std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_quota_us") >> quota;
+    std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_period_us") >> period;
+  }
+  if (quota <= 0 || period <= 0) return all;
+  return std::clamp<std::size_t>(static_cast<std::size_t>(std::ceil(quota / period)), 1, all);
 }
 
 }  // namespace proxy
