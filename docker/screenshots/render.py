@@ -52,9 +52,10 @@ def answers() -> dict[str, str]:
         "mirrors": [status_of(standby, "eu", 6) | mirror],
     }
     history = {"times": [now - INTERVAL * (SAMPLES - i) for i in range(SAMPLES)], "sources": [],
-               "mirrors": [eu, us, standby]}
-    events = [{"time": now - 3700 + i, "level": "info", "message": message, "fields": {"mirror": name}}
-              for i, (message, name) in enumerate([("merging", "eu"), ("merging", "us"), ("mirroring", "payments")])]
+               "merges": [eu, us], "mirrors": [standby]}
+    starts = [("merging", {"merge": "eu"}), ("merging", {"merge": "us"}), ("mirroring", {"mirror": "payments"})]
+    events = [{"time": now - 3700 + i, "level": "info", "message": message, "fields": fields}
+              for i, (message, fields) in enumerate(starts)]
     return {"/": PAGE.read_text(), "/api/v1/status": json.dumps(status), "/api/v1/history": json.dumps(history),
             "/api/v1/events": json.dumps({"events": events})}
 

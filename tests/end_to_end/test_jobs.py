@@ -15,6 +15,7 @@ from tests.end_to_end.switch.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.topic_reader import SaltKey, StateTopic, read_batches, text_of
 from tests.support import kafka_batch, mirrorpid
+from tests.support.findings import problems_in
 from tests.support.mapping import mapped, region_of
 from tests.support.process import wait_until
 
@@ -137,9 +138,9 @@ class Merges(unittest.TestCase):
         self.assertEqual((eu["region"], us["region"]), (region_of(EU.cluster_id),) * 2)
         self.assertEqual((eu["region_shared_with"], us["region_shared_with"]), ([US.cluster_id], [EU.cluster_id]))
         self.assertEqual(log.count("state topic loaded"), 1, log)
-        for line in log.splitlines():
-            if name := re.search(r" mirror=(\S+)", line):
-                self.assertTrue(line.endswith(f" merge={name[1]}"), line)
+        self.assertNotIn(" mirror=", log)
+        for message in ("merging", "partitions taken over"):
+            self.assertEqual(set(re.findall(rf" info {message} .* merge=(\w+)\n", log)), {*SOURCES, "again"}, log)
 
     def test_each_partition_has_its_own_salt_and_verify_finds_every_record(self):
         producer_id, partitions, state_topic = 66_666, range(3), "__mirror_state_scans"
@@ -173,7 +174,7 @@ class Merges(unittest.TestCase):
         merges = [merge_service.entry(name, cluster, "twins") for name, cluster in (("eu", EU), ("twin", twin))]
         file = twin.directory / "twins.yaml"
         file.write_text(json.dumps({"version": 1, "destination": HUB.settings(), "merges": merges}))
-        problems = run("check", "--config", file, "--connect", exit_code=3)["problems"]
+        problems = problems_in(run("check", "--config", file, "--connect", exit_code=3))
         self.assertEqual([(one["merge"], one["code"]) for one in problems], [("twin", "same_cluster_id")])
 
     def test_two_commands_at_once_store_one_salt_and_a_position_continues_in_every_form(self):
@@ -197,7 +198,7 @@ class Merges(unittest.TestCase):
                 commands = [pool.submit(merging.once, cluster, address_of(name), "taps", "--into", "all-taps")
                             for name, cluster in SOURCES.items()]
             for command in commands:
-                self.assertRegex(command.result(), r"all is copied mirror=merge records=1 .* merge=merge\n")
+                self.assertRegex(command.result(), r"all is copied records=1 .* merge=merge\n")
             assert_each_arrived_once()
 
         for cluster in SOURCES.values():
@@ -241,7 +242,7 @@ class Mirror(unittest.TestCase):
         EU.create_topic("events", 2)
         load_transactions(EU, "events", 2)
         admin.commit(EU, "billing", "events", {0: 30, 1: 5})
-        status = self.command("status", EU, HUB, "events", exit_code=3)
+        (status,) = self.command("status", EU, HUB, "events", exit_code=3)["mirrors"]
         self.assertEqual([(one["code"], one["subjects"]) for one in status["reasons"]], [("missing", ["events"])])
         self.copy_and_verify(EU, HUB, "events")
         self.assertEqual(sum(map(len, committed(HUB, "events").values())), 160)

@@ -10,6 +10,7 @@ from tests.proxy.peers import CLUSTER_ID, ScriptedBroker, wait_for_log
 from tests.proxy.test_commands import CommandCase, run
 from tests.proxy.test_released import unreachable_address
 from tests.support.authority import Authority
+from tests.support.findings import problems_in
 from tests.support.mirrorpid import Mirrorpid
 
 MIRROR_COMMANDS = ("mirror", "verify", "status", "promote", "failover", "reverse")
@@ -113,7 +114,7 @@ class Mistakes(CommandCase):
 
     def test_values_are_accepted_as_people_type_them(self):
         clusters = f"--from PLAINTEXT://{self.source} --to {self.destination}"
-        self.assert_accepted(f"merge {clusters} t --batches JOIN --memory 64Mi --start 2026/12/01 --log-level WARNING")
+        self.assert_accepted(f"merge {clusters} t --batches JOIN --memory 64Mi --start 2026/12/01 --log-level WARN")
 
     def test_the_flag_for_earlier_copies_has_three_values_and_continue_excludes_a_start_at_latest(self):
         for command in ("merge", "status", "verify"):
@@ -176,7 +177,7 @@ class Mistakes(CommandCase):
             "''": "is empty",
             "t --commit --cancel": "only one of",
             "t --timeout 5": "--timeout: '5'",
-            "t --format yaml": "text|json",
+            "t --format yaml": "--format: 'yaml' is none of text, json",
             "t --prefix a --prefix b": "--prefix",
             "t --source-config ''": "--source-config: ",
             "--destination-config= file t": "--destination-config: ",
@@ -184,6 +185,13 @@ class Mistakes(CommandCase):
             "t --mirror eu": "--config",
         }.items():
             self.assert_usage(f"promote {self.clusters} {options}", phrase)
+
+    def test_the_second_forms_of_options_are_refused(self):
+        self.assert_usage(f"failover {self.clusters} t --force", "'--force'")
+        for flag in ("--accept-untested-logins", "--accept-uncommitted"):
+            self.assert_usage(f"switch --config {self.directory}/absent --to {self.destination} {flag}", f"'{flag}'")
+        for option, value in (("--log-level", "warning"), ("--log-level", "2"), ("--format", "1")):
+            self.assert_usage(f"status {self.clusters} t {option} {value}", f"{option}: '{value}' is none of")
 
     def test_a_file_must_determine_one_mirror_that_has_the_topics(self):
         line = f"promote --config {self.file('eu', 'us')}"
@@ -215,7 +223,7 @@ class Mistakes(CommandCase):
         path = self.config("name: eu\n    cluster_id: 4L6g3nShT-eMCtK--X86sw")
         path.write_text(path.read_text().replace("127.0.0.1:9", broker.address))
         code, out, _ = run("check", "--connect", "--config", path, "--format", "json")
-        (problem,) = json.loads(out)["problems"]
+        (problem,) = problems_in(json.loads(out))
         self.assertEqual(code, 3)
         self.assertIn(f"broker 1 of the destination: {self.source}", problem["message"])
 

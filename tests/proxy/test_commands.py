@@ -9,6 +9,7 @@ import unittest
 from tests.proxy.peers import CLUSTER_ID, OTHER_CLUSTER_ID, ScriptedBroker, SessionCase, proxy_for, wait_for_log
 from tests.support import mirrorpid, ports
 from tests.support.authority import Authority
+from tests.support.findings import problems_in
 from tests.support.mapping import mapped, region_of
 from tests.support.process import temporary_directory, wait_until
 
@@ -332,7 +333,9 @@ class Check(CommandCase):
             code, out, _ = run("check", "--connect", "--format", "json", "--config", path)
             told = json.loads(out)
             self.assertEqual((code, [node["id"] for node in told["destination_nodes"]]), (3, [0, 9]))
-            self.assertEqual(told["findings"], [{"source": "eu", "node_without_listener": 9}])
+            (finding,) = told["findings"]
+            self.assertEqual((finding["code"], finding["subjects"]), ("no_port", ["eu"]))
+            self.assertIn("node 9", finding["message"])
 
     def test_connect_tells_of_a_node_that_is_advertised_as_a_listener_of_the_proxy(self):
         with ScriptedBroker() as broker:
@@ -344,10 +347,12 @@ class Check(CommandCase):
                 broker.nodes[1] = (host, 21002)
                 code, _, err = run("check", "--connect", "--config", path)
                 self.assertEqual(code, 3)
-                self.assertIn(f"node 1 of the destination is advertised as {host}:21002", err)
+                self.assertIn(f"node 1 is advertised as {host}:21002", err)
                 self.assertIn("advertised.listeners", err)
                 code, out, _ = run("check", "--connect", "--format", "json", "--config", path)
-                self.assertEqual(json.loads(out)["findings"], [{"source": "eu", "node_advertised_as_listener": 1}])
+                (finding,) = (one for one in problems_in(json.loads(out)) if "is advertised as" in one["message"])
+                self.assertEqual(finding["code"], "cannot_forward")
+                self.assertRegex(finding["message"], "^node 1 .* a listener of source eu$")
 
     def test_connect_without_a_destination_is_exit_code_1(self):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")

@@ -6,6 +6,7 @@ import subprocess
 from tests.proxy.login_broker import LoginBroker
 from tests.proxy.peers import API_KEYS, TIMEOUT, ScriptedBroker, SessionCase, proxy_for, wait_for_log
 from tests.support import mirrorpid, ports
+from tests.support.findings import problems_in
 
 LINE = "add this line to `destination`: cluster_id: scripted"
 STATE, JOURNAL = "__mirror_state", "__mirrorpid_switch"
@@ -29,7 +30,7 @@ class Case(SessionCase):
         return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
     def remedies(self):
-        problems = json.loads(self.check("--connect", "--format", "json").stdout)["problems"]
+        problems = problems_in(json.loads(self.check("--connect", "--format", "json").stdout))
         return [one["remedy"] for one in problems if one["code"] == "cluster_id_missing"]
 
     def assert_stopped(self, line=LINE):

@@ -54,7 +54,7 @@ class Served(AdminCase):
     def test_the_history_has_a_number_a_sample_for_each_source_from_the_start_on(self):
         history = wait_until(lambda: (told := self.json("history"))["times"] and told, TIMEOUT, "the first sample")
         self.assertEqual(history["interval_seconds"], 10)
-        self.assertEqual(history["mirrors"], [])
+        self.assertEqual((history["mirrors"], history["merges"]), ([], []))
         (source,) = history["sources"]
         self.assertEqual(source.pop("name"), "eu")
         self.assertIn("sessions", source)
@@ -167,11 +167,12 @@ class MadeUp(unittest.TestCase):
         series = {"name": "eu-west", "lag_offsets": [2_000_000, 1_300_000], "behind_seconds": [300, 210],
                   "records": [3_000_000, 4_000_000], "bytes": [20_000_000, 40_000_000], "expired_offsets": [0, 0],
                   "partitions_stopped": [0, 0]}
+        history = {"interval_seconds": 10, "times": [now - 20, now - 10], "sources": list(source_history)}
+        history |= {kind: [series] if kind in status else [] for kind in ("mirrors", "merges")}
         answers = {
             "/": PAGE,
             "/api/v1/status": json.dumps(status),
-            "/api/v1/history": json.dumps(
-                {"interval_seconds": 10, "times": [now - 20, now - 10], "sources": list(source_history), "mirrors": [series]}),
+            "/api/v1/history": json.dumps(history),
             "/api/v1/events": json.dumps({"events": list(events)}),
         }
 
@@ -287,7 +288,7 @@ class MadeUp(unittest.TestCase):
     def test_a_doubt_is_a_warning_for_an_hour_and_stays_on_the_card(self):
         def doubt(age, name="eu-west"):
             return {"time": time.time() - age, "level": "warning", "message": "records may be stored twice: why",
-                    "fields": {"mirror": name}}
+                    "fields": {"merge": name}}
 
         warning = "! Merge eu-west may have stored records twice."
         for events, headline in (

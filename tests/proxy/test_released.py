@@ -1,7 +1,7 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what the releases from a1aca34 (0.0) to c0fc880 (0.10) accept and print. The program
-may offer more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is
+released/ has the configuration files of every release, and in output.txt what the last release's manual shows. The
+program may offer more, and less only where the changelog has an upgrade step. JSON that needs real brokers is
 checked by tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial`
 within the runs of their own tests there. released_formats_test.cpp has stored records.
 """
@@ -10,6 +10,7 @@ import contextlib
 import http.client
 import json
 import re
+import shlex
 import socket
 import subprocess
 import unittest
@@ -92,6 +93,12 @@ def request(port, path, method="GET"):
         return response.status, response.read().decode()
 
 
+def variants(line):
+    """Command lines that together have each alternative of the words like `one|other`."""
+    words = [word.split("|") for word in shlex.split(line)]
+    return [[word[index % len(word)] for word in words] for index in range(max(map(len, words)))]
+
+
 def merge_of(source):
     """The keys of a file with one merge."""
     merge = {"name": "eu", "source": {"bootstrap_servers": [source]}, "topics": ["orders"], "into": "all"}
@@ -135,152 +142,47 @@ class Commands(ReleasedCase):
         for spelling in ("version", "--version"):
             self.assertRegex(self.run_program(spelling).stdout, r"^mirrorpid \d+\.\d+\.\d+")
 
-    def test_mirror_and_verify_parse_their_flags(self):
-        """The properties file is read only after the whole command line has been accepted."""
+    def test_the_flags_and_values_of_the_manual_are_parsed(self):
+        """A file is read only after the whole command line has been accepted."""
         source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        common = (f"--from {source},{source} --to {destination} --source-config absent --destination-config absent "
-                  "--exclude a,b --prefix eu. --log-level warn --format text orders payments.*")
-        mirror = "mirror --groups a,b --rate 200MiB --memory 64MiB --group g --session-timeout 10s"
-        for command in ("verify", mirror, f"{mirror} --once", f"{mirror} --dry-run"):
-            with self.subTest(command=command):
-                result = self.run_program(*f"{command} {common}".split(), exit_code=2, cwd=RELEASED)
-                self.assertIn("absent cannot be read", result.stderr)
-
-    def test_the_flags_of_a1d5cd7_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        selection = "--exclude a,b --prefix eu. --groups a,b --group g --log-level warn --format text orders,payments"
-        direct = f"--from {source} --to {destination} --source-config absent --destination-config absent {selection}"
-        access, cutover = "--acls --quotas", "--acls --quotas --timeout 1d"
-        mirrors = [f"mirror {access} --rate 10MB --follow-log-start {switch}" for switch in ("on", "off")]
-        mirrors += [f"mirror --seeding {choice}" for choice in ("auto", "always", "never")]
-        others = ["verify", f"status {access}", f"failover {cutover} --force --yes", "failover --dry-run"]
-        others += [f"promote {cutover} {part} -y" for part in ("--prepare", "--commit", "--cancel", "--no-fence")]
-        others += ["promote --dry-run", "reverse --dry-run", f"reverse {cutover} --recopy --save-diverged file --yes"]
-        lines = [f"{command} {direct}" for command in mirrors + others]
-        lines += [f"{command} --config absent --mirror m" for command in others]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_47118d9_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        output = "--log-level warn --format text"
-        direct = (f"--from {source} --to {destination} --source-config absent --destination-config absent {output} "
-                  "--exclude a,b --group g --rate 10MB --memory 64MiB --session-timeout 10s --replication-factor 3 "
-                  "orders,payments")
-        copies = ("merge --into all --once", "mirror --log-start-delay 0 --pipelining on",
-                  "mirror --log-start-delay 6h --pipelining off --dry-run --trial")
-        planned = (f"switch --to {destination} --replicas 2 --settle 0s --timeout 1m --client-config one,two "
-                   "--accept-untested-logins --accept-uncommitted")
-        failover = f"switch --to {destination} --failover"
-        switches = (f"{planned} --yes", f"{planned} --dry-run", f"{failover} --accept-data-loss -y",
-                    f"{failover} --dry-run", "switch status", "switch cancel --yes")
-        lines = [f"{command} {direct}" for command in copies]
-        lines += [f"{command} --config absent {output}" for command in switches]
-        for line in (*lines, "check --config absent --trial"):
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_6f05305_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from {source} --to {destination} --source-config absent --instance-group g orders"
-        starts = ("earliest", "latest", "2024-12-01", "2024-12-01T08:00:00+01:00")
-        copies = [f"{command} --start {start}" for command in ("mirror", "merge") for start in starts]
-        copies += [f"merge --partitions 3 --chained {choice}" for choice in ("auto", "copy", "skip")]
-        copies += [f"mirror --backfill {choice}" for choice in ("auto", "always", "never")]
-        others = ("verify", "status", "promote", "failover", "reverse")
-        switches = (f"--to {destination} --accept open_transaction,uncommitted --yes", "end --dry-run", "end --yes")
-        lines = [f"{command} {direct}" for command in (*copies, *others)]
-        lines += [f"switch {words} --config absent --log-level warn --format text" for words in switches]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_783954a_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from {source} --to {destination} --source-config absent orders"
-        copies = ["merge --batches join --origin-header origin --into eu.{topic} --pipelining on",
-                  "merge --batches keep --pipelining off", "mirror --hold-offsets on", "mirror --hold-offsets off"]
-        merged = ("--merged", "--into all --partitions 3 --start latest --chained skip")
-        copies += [f"{command} {words}" for command in ("status", "verify") for words in merged]
-        of_files = ("status --merge eu", "verify --merge eu orders", "release --mirror m --yes",
-                    f"switch --to {destination} --failover --accept-data-loss --accept access --yes")
-        lines = [f"{command} {direct}" for command in copies]
-        lines += [f"{command} --config absent" for command in of_files]
-        lines += [f"release --to {destination} --destination-config absent --timeout 1m {words} orders"
-                  for words in ("--dry-run", "--yes")]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_152a72f_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from PLAINTEXT://{source} --to {destination} --source-config absent orders"
-        copies = [f"{command} --source-id us" for command in ("merge", "status --merged", "verify --merged")]
-        copies += ["merge --batches JOIN --memory 64Mi --rate 1.5GiB --start 2026/12/01", "mirror --hold-offsets 1h30m"]
-        lines = [f"{command} {direct}" for command in copies]
-        for words in ("--config absent", f"--to {destination} --destination-config absent"):
-            lines += [f"state {verb} state.backup {words} --format text" for verb in ("backup", "restore")]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_d9f03ef_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from {source} --to {destination} --source-config absent orders"
-        schemas = (f"--source-registry http://{source} --destination-registry http://{destination} "
-                   "--translate-schemas a-key,a-value --ignore-schemas b-.*")
-        options = [f"--earlier-copies {choice}" for choice in ("ask", "continue", "none")]
-        options += [schemas, "--merged --pipelining off --rate 10MB --memory 64MiB --session-timeout 10s"]
-        copies = [f"{command} {words}" for command in ("status", "verify") for words in options]
-        copies += [f"merge {words}" for words in options[:-1]]
-        moves = [f"groups move --groups a,b {words}"
-                 for words in ("--dry-run", "--back --yes", "--accept has_offsets --format json -y")]
-        lines = [f"{command} {direct}" for command in copies]
-        lines += [f"{command} --into all --source-id eu --instance-group g {direct}" for command in moves]
-        lines += [f"{command} --config absent --merge eu" for command in moves]
-        lines += [f"state {verb} - --config absent" for verb in ("backup", "restore")]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_ccf4a0f_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from {source} --to {destination} --source-config absent orders"
-        copies = [f"{command} --alter-topics {choice}"
-                  for command in ("merge", "status --merged", "verify --merged") for choice in ("created", "all")]
-        options = ("--offsets-topic offsets --alias eu --connector c --dry-run", "--copier-group c --timeout 1m --yes",
-                   "--accept bad_offset,no_copies,recreated,records_deleted --log-level warn --format json -y")
-        lines = [f"{command} {direct}" for command in copies]
-        for merge in (f"--into all --source-id eu --instance-group g {direct}", "--config absent --merge eu orders"):
-            lines += [f"import offsets {words} {merge}" for words in options]
-        kinds = [f"merge --earlier-copies {choice}" for choice in ("ask", "continue", "none")]
-        lines += [f"import config absent --as {kind} --out imported --format text" for kind in (*kinds, "mirror")]
-        for line in lines:
-            with self.subTest(line=line):
-                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_355acb8_are_parsed(self):
-        destination = self.enterContext(unreachable_address())
-        accepted = "--accept login_untested,uncommitted:billing --accept uncommitted:audit"
-        line = f"switch --config absent --to {destination} {accepted} --yes"
-        result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
-        self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
-
-    def test_the_flags_of_c0fc880_are_parsed(self):
-        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        direct = f"--from {source} --to {destination} --source-config absent orders"
-        commands = [f"{command} --linger 50ms" for command in ("merge", "status --merged", "verify --merged")]
-        for command in (*commands, "merge --linger 0", "merge --dry-run", "merge --dry-run --trial"):
-            with self.subTest(command=command):
-                result = self.run_program(*f"{command} {direct}".split(), exit_code=2, cwd=RELEASED)
+        to = f"--to {destination} --destination-config absent"
+        output = "--log-level debug|info|warn|error --format text|json"
+        direct = (f"--from {source},{source}|PLAINTEXT://{source} --source-config absent {to} {output} "
+                  "--exclude a,b --instance-group g orders,payments 'a{1,3}'")
+        copy = ("--start 'earliest|latest|2026-12-01|2026-12-01 08:00 +01:00' --pipelining on|off --once "
+                "--rate 65536|10MB|1.5GiB --memory 64Mi --session-timeout 10s --replication-factor 3")
+        merge = (f"{copy} --into all|eu.{{topic}} --partitions 3 --chained auto|copy|skip --source-id eu "
+                 "--earlier-copies continue|ask|none --alter-topics created|all --batches keep|join --linger 0|250ms "
+                 f"--source-registry http://{source} --destination-registry http://{destination} "
+                 "--origin-header origin --translate-schemas a-key,a-value --ignore-schemas b-.*")
+        mirrored, consent = "--prefix eu. --groups a,b", "--dry-run|--yes|-y"
+        mirror = (f"{copy} {mirrored} --acls --quotas --follow-log-start on|off --log-start-delay 0|1h30m "
+                  "--hold-offsets on|off|5min --seeding auto|always|never --backfill auto|always|never")
+        of_mirrors = ("promote --prepare|--commit|--cancel|--no-fence", "failover", "release",
+                      "reverse --recopy --save-diverged file")
+        of_merges = ("groups move --groups a,b --back --accept has_offsets,members",
+                     "import offsets --offsets-topic offsets --alias eu --connector c",
+                     "import offsets --copier-group c --accept bad_offset,no_copies,recreated,records_deleted")
+        lines = [f"{job} {direct} {rest}" for job in (f"merge {merge}", f"mirror {mirror}")
+                 for rest in ("", "--dry-run --trial")]
+        lines += [f"status {mirrored} --acls --quotas {direct}", f"verify {mirrored} {direct}"]
+        lines += [f"status|verify {words}" for words in ("-c absent --mirror m", "--config absent --merge eu orders")]
+        lines += [f"{command} --merged {merge} {direct}" for command in ("status", "verify")]
+        lines += [f"{command} {consent} --timeout 1s|7d --acls --quotas {job}" for command in of_mirrors
+                  for job in (f"{mirrored} {direct}", "--config absent --mirror m")]
+        lines += [f"{command} {consent} --timeout 1m {job}" for command in of_merges
+                  for job in (f"{merge} {direct}", "--config absent --merge eu orders")]
+        switches = (f"--to {destination} --replicas 2 --settle 0s --timeout 1m --client-config one,two {consent} "
+                    "--accept login_untested,uncommitted|uncommitted:billing --accept open_transaction",
+                    f"--to {destination} --failover --accept-data-loss --accept access {consent}",
+                    "status", f"cancel {consent}", f"end {consent}")
+        lines += [f"switch {words} --config absent {output}" for words in switches]
+        lines += [f"state backup|restore {file} {words}" for file in ("saved", "-") for words in (to, "-c absent")]
+        lines += ["check -c absent --connect|--trial", "import config absent --as mirror --out imported",
+                  "import config absent --as merge --out imported --earlier-copies ask|continue|none"]
+        for words in (words for line in lines for words in variants(line)):
+            with self.subTest(shlex.join(words)):
+                result = self.run_program(*words, exit_code=2, cwd=RELEASED)
                 self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
     def test_explain_lists_every_code_and_takes_one_with_or_without_brackets(self):
@@ -381,7 +283,9 @@ class Commands(ReleasedCase):
             lines = [json.loads(line) for line in process.log().splitlines()]
             observed = set().union(*(json_shape(line, line["message"]) for line in lines))
             with self.subTest(command=name):
-                self.assertEqual([], missing("mirror", observed))
+                self.assertEqual([], missing("mirror and merge", observed))
+                named = {(line["message"], *line.keys() & processes.keys()) for line in lines}
+                self.assertLessEqual({("copying", name), ("ended", name)}, named)
 
 
 class Configuration(ReleasedCase):
@@ -392,60 +296,26 @@ class Configuration(ReleasedCase):
         authority.encrypt_key("own", "secret")
         cls.directory = authority.directory
         (cls.directory / "password").write_text("secret\n")
+        (cls.directory / "client.properties").write_text("security.protocol=SSL\n")
+        (cls.directory / "fips.properties").write_text(
+            "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.aws.region=us-east-1\n"
+            'sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required awsShouldUseFips="true";\n')
+        users = {"logins": plain_login("key", "secret"), "passwords": "sasl.username=billing\nsasl.password=other\n"}
+        for folder, text in users.items():
+            (cls.directory / folder).mkdir()
+            put(cls.directory / folder, "billing", text)
 
     def check(self, text, exit_code=0):
         (self.directory / "mirrorpid.yaml").write_text(text)
         return self.run_program("check", "-c", "mirrorpid.yaml", cwd=self.directory, exit_code=exit_code)
 
-    def test_every_key_of_a1aca34_is_accepted(self):
-        self.check((RELEASED / "a1aca34.yaml").read_text())
-
-    def test_every_key_of_480e56f_is_accepted(self):
-        text = (RELEASED / "480e56f.yaml").read_text()
-        self.check(text)
-        self.check(text.replace("key_password: secret", "key_password_file: password"))
-
-    def test_every_key_of_a1d5cd7_is_accepted(self):
-        (self.directory / "client.properties").write_text("security.protocol=PLAINTEXT\n")
-        self.check((RELEASED / "a1d5cd7.yaml").read_text())
-
-    def test_every_key_of_47118d9_is_accepted(self):
-        self.check((RELEASED / "47118d9.yaml").read_text())
-        (self.directory / "client.properties").write_text("security.protocol=SSL\n")
-        text = (RELEASED / "47118d9-switch.yaml").read_text()
-        self.check(text)
-        self.check(re.sub(r"(?m)^switch:\n( .*\n)+", "switch: {}\n", text))
-
-    def test_every_key_of_6f05305_is_accepted(self):
-        (self.directory / "client.properties").write_text("security.protocol=PLAINTEXT\n")
-        (self.directory / "fips.properties").write_text(
-            "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.aws.region=us-east-1\n"
-            'sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required awsShouldUseFips="true";\n')
-        self.check((RELEASED / "6f05305.yaml").read_text())
-        self.check((RELEASED / "6f05305-switch.yaml").read_text())
-
-    def test_every_key_of_783954a_is_accepted(self):
-        files = {"logins": plain_login("key", "secret"), "passwords": "sasl.username=billing\nsasl.password=other\n"}
-        for folder, text in files.items():
-            (self.directory / folder).mkdir()
-            put(self.directory / folder, "billing", text)
-        self.check((RELEASED / "783954a.yaml").read_text())
-        self.check((RELEASED / "783954a-switch.yaml").read_text())
-
-    def test_every_key_of_152a72f_is_accepted(self):
-        self.check((RELEASED / "152a72f.yaml").read_text())
-
-    def test_every_key_of_d9f03ef_is_accepted(self):
-        self.check((RELEASED / "d9f03ef.yaml").read_text())
-
-    def test_every_key_of_ccf4a0f_is_accepted(self):
-        self.check((RELEASED / "ccf4a0f.yaml").read_text())
-
-    def test_every_key_of_355acb8_is_accepted(self):
-        self.check((RELEASED / "355acb8.yaml").read_text())
-
-    def test_every_key_of_c0fc880_is_accepted(self):
-        self.check((RELEASED / "c0fc880.yaml").read_text())
+    def test_every_key_of_every_release_is_accepted(self):
+        texts = {file.stem: file.read_text() for file in sorted(RELEASED.glob("*.yaml"))}
+        texts["a password's file"] = texts["480e56f"].replace("key_password: secret", "key_password_file: password")
+        texts["an empty switch"] = re.sub(r"(?m)^switch:\n( .*\n)+", "switch: {}\n", texts["47118d9-switch"])
+        for name, text in texts.items():
+            with self.subTest(name):
+                self.check(text)
 
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
@@ -511,7 +381,7 @@ class AdminEndpoint(ReleasedCase):
             assert_keeps(self, f"{path} with merges", json.loads(request(port, path)[1]))
         service.process.terminate()
         lines = map(json.loads, service.log().splitlines())
-        assert_keeps(self, "log with merges", *(line for line in lines if line.get("mirror") == "eu"))
+        assert_keeps(self, "log with merges", *(line for line in lines if line.get("merge") == "eu"))
 
     def test_every_route_responds(self):
         port = self.start_serving()

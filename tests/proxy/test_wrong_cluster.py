@@ -8,6 +8,7 @@ import urllib.request
 from tests.proxy.peers import TIMEOUT, ScriptedBroker, SessionCase, batch, produce, proxy_for, wait_for_log
 from tests.proxy.test_released import assert_keeps, request
 from tests.support import mirrorpid, ports, prometheus
+from tests.support.findings import problems_in
 from tests.support.process import wait_until
 
 CONFLICT = "is a broker of cluster stranger, not of scripted"
@@ -147,7 +148,7 @@ class DeclaredCluster(Case):
         for keys in ({}, {"cluster_id": "scripted"}):
             self.declare(**keys)
             done = self.check("--format", "json")
-            (problem,) = json.loads(done.stdout)["problems"]
+            (problem,) = problems_in(json.loads(done.stdout))
             self.assertEqual((1, "wrong_cluster"), (done.returncode, problem["code"]))
             self.assertIn(stranger.address, problem["message"])
         self.proxy.launch()

@@ -50,8 +50,10 @@ class Checklist(guide_sites.GuideCase):
 
         status = self.report(3, "status")
         self.assertEqual((status["ready"], results(status)), (True, ["good", "bad"]))
-        rows = [(row.get("merge"), row["differences"]) for row in self.report(3, "verify")]
-        self.assertEqual(rows, [(None, 0), ("eu", 10)])
+        report = self.report(3, "verify")
+        jobs = report["mirrors"] + report["merges"]
+        rows = [(job["name"], row["differences"]) for job in jobs for row in job["partitions"]]
+        self.assertEqual((report["ok"], rows), (False, [("standby", 0), ("eu", 10)]))
         self.report(0, "verify", "--mirror", "standby")
 
     def test_a_first_site_that_is_down_or_lacks_the_topic_hides_no_other(self):

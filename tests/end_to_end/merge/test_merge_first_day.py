@@ -13,6 +13,7 @@ from tests.end_to_end.merge.merging import TIMEOUT
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import mirrorpid
+from tests.support.findings import codes_of, full_text, problems_in
 from tests.support.process import temporary_directory, wait_until
 
 CLUSTERS = {name: kafka.Cluster("4.4.0") for name in ("eu", "us", "hub")}
@@ -114,9 +115,9 @@ class FirstDay(unittest.TestCase):
         merge = {"name": "eu", "source": {"bootstrap_servers": EU.bootstrap}, "topics": ["kafkasql-.*", "copied-.*"]}
         file = File(json.dumps({"version": 1, "destination": {"bootstrap_servers": HUB.bootstrap}, "merges": [merge]}))
         report = file.check(exit_code=PROBLEM)
-        self.assertEqual([one["code"] for one in report["problems"]], ["not_merged", "position_missing"], report)
-        for problem in report["problems"]:
-            self.assertIn("mirrorpid import offsets", problem["message"])
+        self.assertEqual(codes_of(problems_in(report)), ["not_merged", "position_missing"], report)
+        for problem in problems_in(report):
+            self.assertIn("mirrorpid import offsets", full_text([problem]))
         self.assertEqual(report["rehearsals"][0]["exclude"], [])
 
     def test_after_the_printed_lines_are_pasted_and_completed_mixed_topics_merge_without_a_wait_and_decode(self):
@@ -140,13 +141,13 @@ class FirstDay(unittest.TestCase):
 
         output = file.run("check", "--connect", exit_code=PROBLEM)
         self.assertIn("tried the first waiting records of 6 of 7 topics. Others can still make it wait", output)
-        named = {problem["topic"] for problem in file.check(PROBLEM)["problems"]}
+        named = {problem["topic"] for problem in problems_in(file.check(PROBLEM))}
         self.assertEqual(named, {"shop.clicks", "shop.counts", "shop.totals", "shop_events"})
         self.assertEqual(REGISTRIES["hub"].get("subjects"), subjects)
         file.append("".join(line for line in output.splitlines(keepends=True) if line.startswith("    ")))
         # These numbers begin like a known id, so only the operator can tell that they are not short Avro values.
         self.assertNotIn("totals", file.path.read_text())
-        (problem,) = file.check(PROBLEM)["problems"]
+        (problem,) = problems_in(file.check(PROBLEM))
         self.assertEqual(problem["topic"], "shop.totals")
         self.assertIn("ignore_schemas", json.dumps(problem))
         file = File(file.path.read_text().replace("ignore_schemas: [", "ignore_schemas: ['shop.totals-value', "))
@@ -168,8 +169,8 @@ class FirstDay(unittest.TestCase):
         EU.delete_records("changes", 20)
         write_values(EU, "changes", [bytes(5) + avro[1:]])  # as Apicurio's converter frames it by default
         report = File.of_merge("changes").check(PROBLEM)
-        (problem,) = report["problems"]
-        self.assertRegex(problem["message"], "eight bytes.*as-confluent=true.*use-id=contentId")
+        (problem,) = problems_in(report)
+        self.assertRegex(full_text([problem]), "eight bytes.*as-confluent=true.*use-id=contentId")
         self.assertEqual(report["rehearsals"][0]["ignore_schemas"], [])
 
     def test_a_history_of_small_batches_gets_a_warning_unless_they_are_joined(self):
@@ -178,9 +179,9 @@ class FirstDay(unittest.TestCase):
         settings = f"bootstrap.servers={EU.bootstrap[0]}", "batch.size=0", "acks=1", "enable.idempotence=false"
         EU.tool("ProducerPerformance", *load, "--producer-props", *settings, timeout=TIMEOUT)
         file = File.of_merge("history")
-        self.assertEqual([one["code"] for one in file.check()["warnings"]], ["small_batches"])
+        self.assertEqual(codes_of(file.check()["findings"]), ["small_batches"])
         file.append("    batches: join\n")
-        self.assertEqual(file.check()["warnings"], [])
+        self.assertEqual(file.check()["findings"], [])
 
 
 if __name__ == "__main__":

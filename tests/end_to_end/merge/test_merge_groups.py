@@ -9,6 +9,7 @@ import threading
 from tests.end_to_end import admin, jvm, secured
 from tests.end_to_end.merge import guide_sites, merging
 from tests.end_to_end.merge.merge_case import write
+from tests.support.findings import codes_of, problems_in
 from tests.support.process import Process, temporary_directory, wait_until
 
 PARTITIONS = 2
@@ -51,6 +52,9 @@ class GroupMoves(guide_sites.GuideCase):
         (group,) = json.loads(self.run_program(exit_code, *command).stdout)["groups"]
         return group
 
+    def refusals(self, *words):
+        return set(codes_of(problems_in(self.move(3, *words, "--yes"))))
+
     def allow_group(self, operation, *clusters):
         for cluster in clusters:
             secured.allow(cluster, {secured.GROUP: [operation]}, name=self.name)
@@ -69,10 +73,10 @@ class GroupMoves(guide_sites.GuideCase):
 
         self.start_application(sites, **{"auto.offset.reset": "earliest"})
         wait_until(lambda: all(admin.committed(one, self.name, self.name) for one in sites), merging.TIMEOUT, "commits")
-        self.assertEqual(self.move(3, "--yes")["refusals"], ["not_checked"])
+        self.assertEqual(self.refusals(), {"not_checked"})
         self.allow_group(secured.DESCRIBE, *sites)
         self.allow_group(secured.READ, self.hub)
-        self.assertEqual(self.move(3, "--yes")["refusals"], ["members"])
+        self.assertEqual(self.refusals(), {"members"})
         self.stop_application()
         self.assertFalse(self.move(0, "--dry-run")["committed"] or self.move(1)["committed"])
         self.assertEqual(admin.committed(self.hub, self.name, self.name), {})
@@ -80,10 +84,10 @@ class GroupMoves(guide_sites.GuideCase):
         self.assertEqual(self.move(0, "--yes")["offsets"], moved["offsets"])
 
         self.start_application([self.hub])
-        self.assertIn("target_members", self.move(3, "--yes")["refusals"])
+        self.assertIn("target_members", self.refusals())
         self.stop_application()
-        self.assertEqual(self.move(3, "--yes")["refusals"], ["has_offsets"])
-        self.assertEqual(self.move(3, "--back", "--yes")["refusals"], ["not_checked"])
+        self.assertEqual(self.refusals(), {"has_offsets"})
+        self.assertEqual(self.refusals("--back"), {"not_checked"})
         self.allow_group(secured.READ, *sites)
         self.assertEqual(self.move(0, "--back", "--yes")["reread"], 0)
 

@@ -9,6 +9,7 @@ from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, 
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.versions import IS_LONG, long_only
 from tests.proxy.test_released import assert_keeps, metrics_shape, missing, request
+from tests.support.findings import problems_in
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Source
 
@@ -85,11 +86,11 @@ class Serving(merge_case.MergeCase):
         ((labels, value),) = self.problem_series(service)
         self.assertEqual((labels["merge"], labels["topic"], labels["state"], value), ("eu", wide, "refused", 1))
         self.assertIn(reason, labels["reason"])
-        self.assertRegex(service.log(), rf" error .*{wide}.*{reason}.* mirror=eu")
+        self.assertRegex(service.log(), rf" error .*{wide}.*{reason}.* merge=eu\n")
         checked = service.check("--format", "json")
         self.assertEqual(checked.returncode, 3, checked)
         assert_keeps(self, "check with a refused merge", json.loads(checked.stdout))
-        (finding,) = json.loads(checked.stdout)["problems"]
+        (finding,) = problems_in(json.loads(checked.stdout))
         self.assertEqual((finding["merge"], finding["topic"]), ("eu", wide))
         self.assertIn(reason, finding["message"])
 

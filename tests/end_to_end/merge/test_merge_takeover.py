@@ -16,6 +16,7 @@ from tests.end_to_end.merge.merge_case import add_partitions
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.source_topics import produce
 from tests.support.authority import Authority
+from tests.support.findings import codes_of, problems_in
 from tests.support.process import Process, temporary_directory, wait_until
 
 ORDERS, PAYMENTS = TOPICS = "orders", "payments-card"
@@ -109,7 +110,7 @@ class Takeover(unittest.TestCase):
             outer.expect(import_config)
             shell = self.open_shell(outer.directory / cd.removeprefix("cd "))
             exit_code, report, _ = shell.run(f"{check} --format json")
-            problems = {one["code"] for one in json.loads(report)["problems"]}
+            problems = set(codes_of(problems_in(json.loads(report))))
             self.assertEqual((exit_code, problems), (PROBLEM, {"position_missing"}), report)
 
             stop_copier()

@@ -14,12 +14,12 @@ from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid
 from tests.support.authority import Authority
+from tests.support.findings import full_text, problems_in, warnings_in
 from tests.support.process import temporary_directory, wait_until
 
 _TIMEOUT = 120  # seconds
 _STATE, _POSITIONS, _SCRATCH = "__mirror_state", "__mirrorpid_merges", "__mirrorpid_trial_"
 _STEPS = ["create", "ids", "refusal", "recovery", "runs", "topic_id", "state", "positions", "remove"]
-_NOT_NEEDED = "only a mirror needs it"
 _LITERAL, _PREFIXED = 3, 4
 
 _authority = Authority()
@@ -69,15 +69,15 @@ def _is_compacted(configs):
 
 
 def _tried(result):
-    return {row["step"]: row["result"] for row in result["trial"] if row["detail"] != _NOT_NEEDED}
+    return {row["step"]: row["result"] for row in result["trial"]}
 
 
 def _shortfalls(result):
     return {step: outcome for step, outcome in _tried(result).items() if outcome != "works"}
 
 
-def _messages(findings, code):
-    return "\n".join(finding["message"] for finding in findings if finding["code"] == code)
+def _text(findings, code):
+    return full_text(finding for finding in findings if finding["code"] == code)
 
 
 class FilteredCase(unittest.TestCase):
@@ -118,7 +118,7 @@ class Steps(FilteredCase):
 
     def test_a_broker_that_refuses_negative_ids_cannot_be_a_destination(self):
         result = self.assert_fails(faulty.RefusesNegativeIds(), "ids", "error 59", skipped=["runs"])
-        self.assertIn("this broker cannot be a destination", _messages(result["problems"], "trial_failed"))
+        self.assertIn("this broker cannot be a destination", _text(problems_in(result), "trial_failed"))
 
     @long_only
     def test_ids_that_are_deduplicated(self):
@@ -160,12 +160,12 @@ class Steps(FilteredCase):
     def test_positions(self):
         platform = faulty.RefusesTopics(lambda configs, replicas: _is_compacted(configs) and replicas != 1)
         result = self.assert_fails(platform, "positions", "Not allowed here", exit_code=0)
-        self.assertIn(f"--create --topic {_POSITIONS}", _messages(result["warnings"], "own_topic_refused"))
+        self.assertIn(f"--create --topic {_POSITIONS}", _text(warnings_in(result), "own_topic_refused"))
 
     def test_remove(self):
         exit_code, result = self.check(faulty.KeepsTopics(), "--trial", **self.both)
         self.assertEqual((exit_code, _shortfalls(result)), (3, {"remove": "fails"}), result)
-        named = re.findall(r"--delete --topic (\w+)", _messages(result["problems"], "trial_failed"))
+        named = re.findall(r"--delete --topic (\w+)", _text(problems_in(result), "trial_failed"))
         self.assertEqual(set(named), _topics(_filtered) - {"payments"})
 
     @long_only
@@ -185,13 +185,12 @@ class Files(FilteredCase):
             with self.subTest(step):
                 exit_code, result = self.trial(platform, **keys)
                 self.assertEqual((exit_code, _shortfalls(result)), (0, {step: "fails"}), result)
-                self.assertIn(step, _messages(result["warnings"], "trial_limits"))
+                self.assertIn(step, _text(warnings_in(result), "trial_limits"))
 
-    def test_the_json_of_a_file_without_mirrors_still_has_the_mirrors_steps(self):
+    def test_a_file_without_mirrors_gets_none_of_their_steps(self):
         exit_code, result = self.trial(imitations.MskServerless())
         self.assertEqual((exit_code, _shortfalls(result)), (0, {"state": "limited"}), result)
-        outcomes = {row["step"]: row["result"] for row in result["trial"]}
-        self.assertEqual({outcomes[step] for step in ("records", "markers", "backfill")}, {"skipped"})
+        self.assertEqual([row["step"] for row in result["trial"]], _STEPS)
         self.assertEqual(_topics(_filtered), {"payments"})
 
     @long_only
@@ -211,7 +210,7 @@ class Files(FilteredCase):
         self.assertEqual((done.returncode, done.stdout), (0, "orders: would be merged into orders\n"), done.stderr)
         self.assertIn("warning: [trial_not_run] the trial does not run through a listener", done.stderr)
         self.assertEqual((exit_code, result["trial"]), (0, []), result)
-        self.assertIn("that proxy's file", _messages(result["warnings"], "trial_not_run"))
+        self.assertIn("that proxy's file", _text(warnings_in(result), "trial_not_run"))
 
 
 class DryRun(FilteredCase):
@@ -236,6 +235,19 @@ class DryRun(FilteredCase):
         _filtered.platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
         exit_code, output = self.dry_run("orders")
         self.assertEqual((exit_code, "error: [own_topic_refused]" in output), (3, True), output)
+
+    def test_it_has_the_findings_of_check_for_the_same_faults(self):
+        platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
+        exit_code, checked = self.check(platform, "--connect", merges=[self.merge], state={})
+        # One is from the checks of the merge, and one from those of the state topic.
+        self.assertIn(_POSITIONS, _text(warnings_in(checked), "own_topic_refused"))
+        self.assertIn(_STATE, _text(problems_in(checked), "own_topic_refused"))
+        for finding in checked["findings"]:
+            finding.pop("merge", None)  # on a command line it has no name
+
+        clusters = "--from", _secured.bootstrap[0], "--to", _filtered.relayed.bootstrap[0]
+        done = _run("merge", *clusters, "orders", "--dry-run", "--format", "json")
+        self.assertEqual((done.returncode, json.loads(done.stdout)["findings"]), (exit_code, checked["findings"]))
 
     def test_the_trial_needs_a_dry_run(self):
         exit_code, output = copying.run("merge", _secured, _filtered, "orders", "--trial")
@@ -265,13 +277,13 @@ class RefusedSettings(FilteredCase):
         state = {"producer_id_expiration": "48h"}
         exit_code, result = self.check(imitations.MskServerless(), "--connect", **self.both, state=state)
         self.assertEqual(exit_code, 3, result)
-        self.assertIn("--config delete.retention.ms=172800000", _messages(result["problems"], "own_topic_refused"))
+        self.assertIn("--config delete.retention.ms=172800000", _text(problems_in(result), "own_topic_refused"))
 
     def test_check_and_the_start_say_what_to_create_and_then_pass(self):
         platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
         exit_code, result = self.check(platform, "--connect", **self.both)
         self.assertEqual(exit_code, 3, result)
-        command = re.search(r"`(kafka-topics.sh .*?)`", _messages(result["problems"], "own_topic_refused"))[1]
+        command = re.search(r"`(kafka-topics.sh .*?)`", _text(problems_in(result), "own_topic_refused"))[1]
         proxy = self.proxy()
         self.addCleanup(proxy.close)
         proxy.launch(fresh_ports=True)
@@ -297,8 +309,8 @@ class WithoutTopicIds(FilteredCase):
     def problems(self, platform, **regions):
         sources = [source.config() for source in self.listeners(**regions)]
         exit_code, result = self.check(platform, "--connect", sources=sources)
-        self.assertEqual(exit_code, 3 if result["problems"] else 0, result)
-        return [(one["code"], one["message"].split()[1], one["remedy"]) for one in result["problems"]]
+        self.assertEqual(exit_code, 3 if problems_in(result) else 0, result)
+        return [(one["code"], one["message"].split()[1], one["remedy"]) for one in problems_in(result)]
 
     def test_check_fails_for_a_listener_that_shares_its_region_in_the_file_or_the_state_topic(self):
         older, advice = faulty.LacksTopicIds(), "Give the source another `region`"
@@ -365,9 +377,9 @@ class Permissions(unittest.TestCase):
         self.allow(hub, _STATE, _LITERAL, CREATE, READ, WRITE, DESCRIBE_CONFIGS)
         self.allow(hub, "__mirrorpid_", _PREFIXED, CREATE, READ, WRITE)
         missing = "the trial cannot begin: not authorized at the destination: Delete, DescribeConfigs, needed"
-        exit_code, result = check_until(lambda _, result: missing in _messages(result["problems"], "not_permitted"))
-        self.assertEqual((exit_code, result["trial"], len(result["problems"])), (3, [], 1), result)
-        self.assertIn(f"--topic {_SCRATCH} --resource-pattern-type prefixed", result["problems"][0]["message"])
+        exit_code, result = check_until(lambda _, result: missing in _text(problems_in(result), "not_permitted"))
+        self.assertEqual((exit_code, result["trial"], len(problems_in(result))), (3, [], 1), result)
+        self.assertIn(f"--topic {_SCRATCH} --resource-pattern-type prefixed", full_text(problems_in(result)))
 
         self.allow(hub, _SCRATCH, _PREFIXED, DELETE, DESCRIBE_CONFIGS)
         exit_code, result = check_until(lambda _, result: result["trial"])

@@ -83,10 +83,10 @@ class Healthy(unittest.TestCase):
         command = [mirrorpid.program(), "status", "--config", self.service.file, "--format", "json"]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=TIMEOUT)
         self.durations.append(time.monotonic() - called)
-        status = json.loads(done.stdout or "{}")
-        self.notes.update({note["code"] for note in status.get("notes", [])})
-        if done.returncode != 0 or not status["ready"]:
-            self.record_failure(f"status exits with {done.returncode}: {status.get('reasons')} {done.stderr}")
+        if done.returncode != 0 or not (status := json.loads(done.stdout))["ready"]:
+            self.record_failure(f"status exits with {done.returncode}: {done.stdout} {done.stderr}")
+        else:
+            self.notes.update({note["code"] for note in status["mirrors"][0]["notes"]})
 
     def consume(self):
         """A group that has nothing to do with the transactions."""

@@ -12,6 +12,7 @@ from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid, ports
+from tests.support.findings import problems_in
 from tests.support.process import Process, temporary_directory, wait_until
 
 _TIMEOUT = 300  # seconds
@@ -70,7 +71,7 @@ class Platforms(unittest.TestCase):
         actual = {row["step"]: row["result"] for row in dry_run["trial"] if row["result"] != "works"}
         self.assertEqual(actual, shortfalls, dry_run["trial"])
         rows = {row["topic"].removeprefix(f"{prefix}-"): row for row in dry_run["topics"]}
-        self.assertEqual({kind for kind, row in rows.items() if not row["problems"]}, copied, rows)
+        self.assertEqual({kind for kind, row in rows.items() if not problems_in(row)}, copied, rows)
         self.assertEqual(exit_code, 0 if copied == _ALL else 3)
 
         exit_code, log = copying.run("mirror", self.source, self.destination, *options, "--once")
@@ -140,7 +141,7 @@ class Platforms(unittest.TestCase):
         command = [mirrorpid.program(), "check", "--config", file, "--trial", "--format", "json"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=_TIMEOUT, check=False)
         result = json.loads(done.stdout)
-        topics = {problem.get("topic") for problem in result["problems"]}
+        topics = {problem.get("topic") for problem in problems_in(result)}
         self.assertEqual((done.returncode, topics), (3, {"standby-transactional", "standby-compacted"}), result)
         self.assertEqual({row["result"] for row in result["trial"]}, {"works"})
         self.assertIn("fails", {row["result"] for row in result["peer_trial"]})

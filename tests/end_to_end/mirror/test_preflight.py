@@ -9,6 +9,7 @@ import unittest
 from tests.end_to_end import admin, kafka, relays, secured
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.proxy.test_commands import run
+from tests.support.findings import full_text, problems_in
 from tests.support.process import temporary_directory, wait_until
 
 TIMEOUT = 120
@@ -126,7 +127,7 @@ class Preflight(unittest.TestCase):
     def restricted_problems(self, **mirror):
         config = self.config(clusters.client_properties(clusters.SECOND_USER), **mirror)
         out, _ = self.expect(3, "check", "--connect", "--format", "json", *config)
-        return "\n".join(problem["message"] for problem in json.loads(out)["problems"])
+        return full_text(problems_in(json.loads(out)))
 
     def allow_restricted(self, cluster, name, operations):
         secured.allow(cluster, operations, f"User:{clusters.SECOND_USER}", name)
@@ -157,10 +158,11 @@ class Preflight(unittest.TestCase):
         mirror = ["mirror", *self.authenticated(clusters.client_properties(clusters.SECOND_USER)), "gaps"]
         out, err = self.expect(3, *mirror, "--dry-run", "--format", "json")
         self.assertIn("ClusterAction instead of Alter", err)
-        self.assertRegex(" ".join(json.loads(out)[0]["problems"]), "own consumer group.*ACL for markers is missing")
+        problems = full_text(problems_in(json.loads(out)[0]))
+        self.assertRegex(problems, "(?s)own consumer group.*ACL for markers is missing")
         (row,) = json.loads(self.expect(1, *mirror, "absent", "--dry-run", "--format", "json")[0])
         self.assertIsNone(row["offsets"])
-        self.assertIn("absent", " ".join(row["problems"]))
+        self.assertIn("absent", full_text(problems_in(row)))
 
     def test_one_shot_commands_do_not_retry_a_wrong_password(self):
         client = clusters.client_properties() | {"sasl.password": "made-up-wrong"}
@@ -189,14 +191,15 @@ class Preflight(unittest.TestCase):
 
         out, err = self.expect(3, "mirror", *self.plain, "--dry-run", "--format", "json", "x-.*")
         age = re.compile(r" \(\d+ (s|min) ago\)")  # of the promotion, which grows between the commands
-        planned = {row["topic"]: row["problems"] for row in json.loads(age.sub("", out)) if row["problems"]}
+        rows = json.loads(age.sub("", out))
+        planned = {row["topic"]: full_text(problems_in(row)) for row in rows if problems_in(row)}
         out = age.sub("", self.expect(3, "check", "--connect", "--format", "json", *self.config(topics=["x-.*"]))[0])
-        self.assertEqual({row["topic"]: [row["message"]] for row in json.loads(out)["problems"]}, planned)
+        self.assertEqual({one["topic"]: full_text([one]) for one in problems_in(json.loads(out))}, planned)
         self.assertEqual(planned.keys(), expected.keys())
         for topic, phrase in expected.items():
-            self.assertIn(phrase, planned[topic][0])
+            self.assertIn(phrase, planned[topic])
             self.assertEqual(err.count(f"] {topic}: "), 1, err)
-        (command,) = re.findall("`mirrorpid (.*)`", planned["x-promoted"][0])
+        (command,) = re.findall("`mirrorpid (.*)`", planned["x-promoted"])
         self.expect(0, *shlex.split(command), "--yes")
 
     def test_patterns_select_what_they_say(self):
@@ -216,7 +219,7 @@ class Preflight(unittest.TestCase):
         self.create("n-in-1", "n-in-2", "n-out-1")
         self.expect(0, "mirror", *self.plain, "--once", "n-in-1")
         out, _ = self.expect(0, "verify", *self.config(topics=["n-in-.*"]), "--format", "json", "n-.*-1")
-        self.assertEqual([row["topic"] for row in json.loads(out)], ["n-in-1"])
+        self.assertEqual([row["topic"] for row in json.loads(out)["mirrors"][0]["partitions"]], ["n-in-1"])
 
 
 if __name__ == "__main__":

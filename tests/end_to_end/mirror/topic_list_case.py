@@ -36,7 +36,10 @@ class TopicListCase(unittest.TestCase):
         code, output, errors = self.shell.run(f"mirrorpid {words} --format json")
         self.assertEqual(code, exit_code, f"{words}\n{output}{errors}")
         report = json.loads(output)
-        return [one for key in ("reasons", "notes", "findings") for one in report.get(key, [])]
+        if not words.startswith("status"):
+            return report["findings"]
+        (mirror,) = report["mirrors"]
+        return mirror["reasons"] + mirror["notes"]
 
     def status(self, exit_code):
         return self.call(exit_code, f"status --config {self.mirror.file}")

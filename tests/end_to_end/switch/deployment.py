@@ -5,6 +5,7 @@ import urllib.request
 
 from tests.end_to_end.switch.balancer import Balancer
 from tests.support import kafka_wire, mirrorpid, ports, prometheus
+from tests.support.findings import problems_in
 from tests.support.process import Process, temporary_directory, wait_until
 
 TIMEOUT = 120  # seconds
@@ -188,7 +189,7 @@ class Deployment:
 
         def passes():
             result = self.run(*words, "--dry-run", exit_codes=(0, 1, 3))
-            problems[:] = [*result["problems"], result["error"]]
+            problems[:] = [*problems_in(result), result["error"]]
             return result["result"] in ("planned", "unchanged")
 
         try:

@@ -51,7 +51,7 @@ class AfterASwitch(unittest.TestCase):
         cls.zombie.wait_for("replaced")
         for subscriber in cls.subscribers:
             subscriber.wait_for("read")
-        cls.deployment.switch(cls.b, "--replicas", "2", "--accept-uncommitted")
+        cls.deployment.switch(cls.b, "--replicas", "2", "--accept", "uncommitted")
 
     def test_a_fenced_java_3_9_producer_stays_fenced_after_it_has_failed_a_record(self):
         self.zombie.tell("return")

@@ -104,7 +104,7 @@ class Service(EstateCase):
         file = self.deployment.directory / "app.properties"
         file.write_text("".join(f"{key}={value}\n" for key, value in login.items()))
 
-        for options in (("--accept-untested-logins",), ("--client-config", file)):
+        for options in (("--accept", "login_untested"), ("--client-config", file)):
             refusal = self.deployment.wait_for_refusal(self.b, "access", "Read on topic", *options)
             self.assertEqual([one["subjects"] for one in findings(refusal, "access")], [["app"]])
         self.deployment.wait_for_finding("access", "app", "switch", "status")

@@ -8,6 +8,7 @@ from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.deployment import findings
 from tests.end_to_end.versions import long_only
+from tests.support.findings import full_text, problems_in
 
 
 @long_only
@@ -117,7 +118,7 @@ class Failover(SwitchCase):
         self.deployment.run("switch", "status")
         self.b.write("orders", b"stray")
         self.a.write("orders", b"second")
-        self.deployment.wait(lambda: "orders" in str(self.status()["problems"]), "the divergence to be reported")
+        self.deployment.wait(lambda: "orders" in full_text(problems_in(self.status())), "the divergence to be reported")
         self.assertIn("orders", str(self.deployment.run("switch", "status", exit_codes=(3,))["findings"]))
 
 

@@ -10,6 +10,7 @@ from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.proxy.test_released import assert_keeps
+from tests.support.findings import codes_of, problems_in
 
 
 class SwitchFailures(SwitchCase):
@@ -40,12 +41,12 @@ class SwitchFailures(SwitchCase):
     def test_clients_notice_only_a_pause_when_switches_are_cancelled(self):
         self.start("idempotent", "transactional", "classic", "transform")
 
-        self.assertEqual(self.deployment.run("check", "--connect")["problems"], [])
+        self.assertEqual(problems_in(self.deployment.run("check", "--connect")), [])
         self.deployment.peer = self.a
         self.deployment.write_files(self.deployment.directory / "wrong.yaml")
         self.deployment.peer = self.b
         wrong = self.deployment.run("check", "--connect", file="wrong.yaml", exit_codes=(3,))
-        self.assertEqual([problem["code"] for problem in wrong["problems"]], ["same_cluster"])
+        self.assertEqual(codes_of(problems_in(wrong)), ["same_cluster"])
 
         with admin.transaction(self.a, "batch-job"):  # so that the switch cannot be quicker than the test
             command = self.begin_until("replicas", "--accept", "open_transaction")

@@ -15,6 +15,7 @@ from tests.end_to_end.versions import long_only
 from tests.proxy.peers import batch, produce
 from tests.support import sasl
 from tests.support.authority import Authority
+from tests.support.findings import full_text, problems_in
 from tests.support.process import temporary_directory
 
 USERS = ("anonymous", "certified", "scram")  # each is named after what its clients bring
@@ -148,7 +149,7 @@ class Logins(SwitchCase):
         write()
         refusal = deployment.wait_for_refusal(b, "fewer_permissions", "Read on topic shop-in")
         self.assertIn("User:other", json.dumps(findings(refusal, "acl_pattern")))
-        self.assertNotIn("billing-in", json.dumps(refusal["problems"]))
+        self.assertNotIn("billing-in", full_text(problems_in(refusal)))
         b.allow_own_names("shop", principal="User:other")
         deployment.switch(b, "--settle", "0s")
         write()

@@ -12,6 +12,7 @@ from tests.end_to_end.switch.connect import Connect
 from tests.end_to_end.switch.logins import MIRRORPID
 from tests.end_to_end.versions import IS_LONG
 from tests.support.authority import Authority
+from tests.support.findings import full_text, problems_in
 
 MECHANISM = "SCRAM-SHA-512"
 APPLICATIONS = {
@@ -78,7 +79,8 @@ class SecuredSwitch(SwitchCase):
         running.wait_for_progress()
 
         refusal = deployment.run(*deployment.aimed_at(b), "--dry-run", exit_codes=(3,))
-        self.assertIn("user app: not tested", "\n".join(refusal["problems"]))
+        untested = [one for one in problems_in(refusal) if one["code"] == "login_untested"]
+        self.assertRegex(full_text(untested), "(?m)^app: not tested")
         self.assertIn("acl_pattern", {one["code"] for one in refusal["findings"]})
         allow_applications(b)
         options = ("--client-config", running.directory / "java.properties")

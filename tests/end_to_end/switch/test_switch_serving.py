@@ -10,6 +10,7 @@ from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.producers import Producers
 from tests.end_to_end.versions import long_only
+from tests.support.findings import problems_in
 from tests.support.kafka_wire import Closed
 
 
@@ -96,8 +97,8 @@ class Serving(SwitchCase):
 
         deployment.destination = pinned(a, b.cluster_id)
         deployment.write_files(deployment.directory / "active.yaml")
-        problems = deployment.run("check", "--connect", file="active.yaml", exit_codes=(1,))["problems"]
-        self.assertEqual([one["code"] for one in problems], ["wrong_cluster"])
+        (problem,) = problems_in(deployment.run("check", "--connect", file="active.yaml", exit_codes=(1,)))
+        self.assertEqual((problem["code"], problem["cluster"]), ("wrong_cluster", "destination"))
 
     def test_clients_go_on_wherever_the_name_of_the_former_cluster_leads(self):
         a, b, other = self.start_clusters(*(DefaultCluster("4.4.0") for _ in range(3)))

@@ -8,6 +8,7 @@ from tests.end_to_end.mirror.cutover.site import ACCEPTED
 from tests.end_to_end.mirror.cutover.suite import scenario
 from tests.end_to_end.mirror.replication_cases import logs
 from tests.support import kafka_batch
+from tests.support.findings import full_text, warnings_in
 from tests.support.kafka_batch import varint
 
 _CONTENTS = [None, b"", bytes(range(256)), 'é"\\\n'.encode(), b"\xff\x00"]
@@ -59,11 +60,11 @@ def the_source_dies_with_1000_uncopied_records(drill):
     try:
         status = drill.start("status", "--format", "json")
         report = drill.call("failover", "--format", "json").json()
-        drill.assertFalse(drill.finish(status, 3).json()["source_reachable"])
+        drill.assertFalse(drill.finish(status, 3).json()["mirrors"][0]["source_reachable"])
     finally:
         drill.a.start(1)
     drill.assertEqual([row["end_offset"] for row in report["topics"][0]["partitions"]], copied)
-    drill.assertIn("transactions may have arrived in part", " ".join(report["warnings"]))
+    drill.assertIn("transactions may have arrived in part", full_text(warnings_in(report)))
     drill.assert_failed_over()
     drill.wait(lambda: drill.a.ends(drill.topic) == ends, "A to recover")
     with drill.unchanged():

@@ -28,9 +28,11 @@ def codes(findings):
 
 class StatusCase(Case):
     def assess(self, *reasons, arguments=()):
-        """Asserts the codes of the reasons and the exit code, and returns the output."""
+        """Asserts the codes of the reasons and the exit code, and returns the mirror's part of the output."""
         process = self._spawn("status", "--format", "json", *arguments)
-        result = json.loads(self.finish(process, 3 if reasons else 0).splitlines()[-1])
+        report = json.loads(self.finish(process, 3 if reasons else 0).splitlines()[-1])
+        (result,) = report["mirrors"]
+        self.assertEqual((report["ok"], report["ready"]), (not reasons, not reasons))
         self.assertEqual((result["ready"], codes(result["reasons"])), (not reasons, set(reasons)))
         return result
 
@@ -234,7 +236,7 @@ class Cases(StatusCase):
         self.wait(lambda: self.metric("group_lag_offsets") == 30, "the group's lag")
         self.wait(lambda: self.metric("group_behind_seconds") > 4, "the lag to outlast a sync")
         self.assertIn("has members at the destination", self.status()["groups"][0]["problem"])
-        result = json.loads(self.finish(verify, 3))
+        (result,) = json.loads(self.finish(verify, 3))["mirrors"]
         difference = {"topic": self.topic, "partition": 0, "source": 70, "destination": 40}
         self.assertEqual(result["groups"], [{"group": self.group, "differences": [difference]}])
         self.assertEqual(result["partitions"][0]["differences"], 0)

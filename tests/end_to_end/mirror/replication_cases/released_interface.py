@@ -39,6 +39,10 @@ class Cases(Case):
         text = test_released.request(port, "/metrics")[1].replace(self.topic, "TOPIC")
         self.assertEqual([], test_released.missing(section, test_released.metrics_shape(text)))
 
+    def assert_overridden(self, code, refused, accepted):
+        for row, expected in ((refused, (code, "problem", False)), (accepted, (code, "warning", True))):
+            self.assertEqual([(one["code"], one["severity"], one["accepted"]) for one in row["findings"]], [expected])
+
     def create_copy(self):
         self.create_source()
         admin.commit(self.source, self.group, self.topic, {0: 40})
@@ -166,6 +170,7 @@ class Cases(Case):
         admin.commit(self.destination, self.group, self.topic, {0: 50})
         refused, accepted = move("--yes", exit_code=3), move("--dry-run", "--accept", "has_offsets")
         self.assert_keeps("groups move", moved, refused, accepted, move("--back", "--yes"))
+        self.assert_overridden("has_offsets", *refused["groups"], *accepted["groups"])
 
     def test_import_offsets_keeps_its_json(self):
         def import_at(offset, *options, exit_code=0):
@@ -179,6 +184,7 @@ class Cases(Case):
         refused, accepted = import_at(40, "--yes", exit_code=3), import_at(40, "--yes", "--accept", "no_copies")
         logs.produce(self.destination, self.topic, logs.numbered(50))
         self.assert_keeps("import offsets", refused, accepted, import_at(50, "--dry-run"))
+        self.assert_overridden("no_copies", *refused["merges"], *accepted["merges"])
         self.assertEqual(admin.committed(self.source, self.mirror_group, self.topic, "metadata"), {0: "imported=40"})
 
     def test_status_keeps_the_json_of_a_file_with_several_jobs(self):
@@ -204,7 +210,7 @@ class Cases(Case):
         self.assertEqual(logs.end_offset(self.destination, into), 60)
         self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
         details = " partition=0 offset=60 shifted=0 clean=[01] complete=0 first=1 marks=40:0:-1,(\\S+,)?100:60:0"
-        details += r" broker=\d+ last=99:\d+ alone=60"  # earlier releases ignore these
+        details += r" broker=\d+ last=99:\d+ alone=60"
         self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
         lines = [json.loads(line) for line in log.splitlines()]
         self.assert_keeps("merge --once", lines[-1])

@@ -112,21 +112,24 @@ class Cases(Case):
         self.assertEqual((troubled["partition"], troubled["state"]), (f"{self.topic}-0", "stopped"))
         self.assertIn("another producer", troubled["reason"])
 
-    def assert_json(self, output, expected):
-        """The output has one row, with at least the expected keys. Returns that row."""
-        (row,) = json.loads(output)
+    def assert_one_row(self, rows, expected):
+        """It has at least the expected keys. Returns it."""
+        (row,) = rows
         self.assertEqual({key: row.get(key) for key in expected}, expected)
         return row
 
     def test_verify_keeps_its_released_json_keys(self):
+        def partitions(exit_code):
+            (mirror,) = json.loads(self.verify("--format", "json", exit_code=exit_code))["mirrors"]
+            return mirror["partitions"]
+
         self.create_source()
         self.once()
         expected = {"topic": self.topic, "partition": 0, "from": 0, "records": 100, "compacted": 0}
-        self.assert_json(self.verify("--format", "json"), {**expected, "to": 100, "differences": 0, "examples": []})
+        self.assert_one_row(partitions(0), {**expected, "to": 100, "differences": 0, "examples": []})
         logs.produce(self.source, self.topic, [(b"key", b"one")])
         logs.produce(self.destination, self.topic, [(b"key", b"another")])
-        output = self.verify("--format", "json", exit_code=3)
-        (example,) = self.assert_json(output, {**expected, "to": 101, "differences": 1})["examples"]
+        (example,) = self.assert_one_row(partitions(3), {**expected, "to": 101, "differences": 1})["examples"]
         self.assertEqual(example["offset"], 100)
         self.assertIsInstance(example["what"], str)
 
@@ -139,4 +142,4 @@ class Cases(Case):
                 self.destination.create_topic(prefix + self.topic, existing_partitions)
             expected = {"topic": self.topic, "destination_topic": prefix + self.topic, "action": action}
             expected |= {"partitions": 2, "offsets": 100, "markers": 0}
-            self.assert_json(self.dry_run("--format", "json", "--prefix", prefix), expected)
+            self.assert_one_row(json.loads(self.dry_run("--format", "json", "--prefix", prefix)), expected)
