@@ -9,7 +9,6 @@ import unittest
 from tests.proxy.peers import CLUSTER_ID, OTHER_CLUSTER_ID, ScriptedBroker, SessionCase, proxy_for, wait_for_log
 from tests.support import mirrorpid, ports
 from tests.support.authority import Authority
-from tests.support.findings import problems_in
 from tests.support.mapping import mapped, region_of
 from tests.support.process import temporary_directory, wait_until
 
@@ -350,7 +349,7 @@ class Check(CommandCase):
                 self.assertIn(f"node 1 is advertised as {host}:21002", err)
                 self.assertIn("advertised.listeners", err)
                 code, out, _ = run("check", "--connect", "--format", "json", "--config", path)
-                (finding,) = (one for one in problems_in(json.loads(out)) if "is advertised as" in one["message"])
+                (finding,) = json.loads(out)["findings"]
                 self.assertEqual(finding["code"], "cannot_forward")
                 self.assertRegex(finding["message"], "^node 1 .* a listener of source eu$")
 
