@@ -174,6 +174,7 @@ struct MirrorStatus {
   std::set<std::string> overtaken_topics;
   std::set<std::string> lacking_topics;  // the others for which the standby's topic list fails a failover
   bool is_list_outdated = false;
+  bool has_foreign_member = false;        // in the instances' group
   std::set<std::string> stuck_backfills;  // by the names of the copies
   std::optional<MappingStatus> mapping;
   std::vector<Finding> findings;  // of a merge; their subject is a topic, or they have none

@@ -107,6 +107,8 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
     findings.add(kinds::uncopied, "",
                  "the source has records that are not being copied in " + list_of(status.lacking_topics));
   if (status.is_list_outdated) findings.add(kinds::outdated_list, "", "the standby's topic list is out of date");
+  if (status.has_foreign_member)
+    findings.add(kinds::foreign_group, "", "an application has joined the mirror's own group");
   add(kinds::group_behind, groups_behind, "group", late);
   add(kinds::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
       "without an offset at the destination");

@@ -84,6 +84,7 @@ void Engine::assign(const std::vector<TopicPartition>& partitions) {
   join();
   assignment_.add(partitions);
   reporter_.note_rebalance();
+  foreign_members_.note_rebalance();
 }
 
 Async<> Engine::revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) {
@@ -284,6 +285,7 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   for (const auto& [name, topic] : list_.lacking())
     if (topic.gap != Gap::overtaken) status.lacking_topics.insert(name);
   status.is_list_outdated = list_.is_outdated();
+  status.has_foreign_member = foreign_members_.exist();
   status.stuck_backfills = stuck_backfills_;
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
     if (status.problem.empty()) status.problem = problem.text;

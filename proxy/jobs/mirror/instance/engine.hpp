@@ -2,6 +2,7 @@
 #include "proxy/jobs/copy/model/instance.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
 #include "proxy/jobs/mirror/instance/assignment.hpp"
+#include "proxy/jobs/mirror/instance/foreign_members.hpp"
 #include "proxy/jobs/mirror/instance/reporter.hpp"
 #include "proxy/jobs/mirror/sync/group_sync.hpp"
 #include "proxy/jobs/mirror/sync/list_keeper.hpp"
@@ -53,6 +54,7 @@ class Engine final : public Instance {
   LogStartSync log_starts_;
   AccessSync access_;
   Reporter reporter_;
+  ForeignMembers foreign_members_{clusters_, topics_};
   Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_, list_task_;
 };
 

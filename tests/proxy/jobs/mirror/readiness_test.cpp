@@ -120,6 +120,27 @@ TEST_CASE("an application's member in the mirror's group fails status and promot
   pair.expect(0, Verb::failover, pair.forth);
 }
 
+TEST_CASE("an instance is not ready for a failover while an application is a member of its group") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  const auto group = pair.record(pair.b, "orders").value().mirror.group;
+  const auto is_ready = [&] {
+    pair.run_for(1min);
+    Metrics metrics;
+    pair.mirror->add_metrics(metrics);
+    return metrics.sum("mirror_failover_ready") == 1;
+  };
+  REQUIRE(is_ready());
+  pair.mirror.reset();
+  pair.a.set_members(group, {{"billing", "/127.0.0.1", std::set<std::string>{"orders"}}});
+  pair.mirror = start_mirror(pair, pair.forth);
+  CHECK_FALSE(is_ready());
+  CHECK(pair.has_logged("an application has joined"));
+  pair.a.set_members(group, {pair.a.members(group).back()});
+  CHECK(is_ready());
+}
+
 TEST_CASE("the dry run finds a policy that forbids the topic records") {
   Pair pair;
   pair.create_orders();

@@ -117,8 +117,8 @@ class Instance {
   }
 
   void publish_members() {
-    std::vector<kafka::GroupMember> members;
-    members.reserve(group_->members.size());
+    auto members = route_.from->members(group_name_);
+    std::erase_if(members, [](const auto& one) { return one.client_id == kafka::mirror_member_id; });
     for (const auto& entry : group_->members)
       members.push_back({std::string(kafka::mirror_member_id), "/127.0.0.1", entry.second.topics});
     if (route_.from->id() == clients_.source.metadata().cluster_id) route_.from->set_members(group_name_, members);

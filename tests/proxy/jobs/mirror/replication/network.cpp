@@ -330,14 +330,13 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
       });
     };
     const auto fail = [&world = world_, response] { world.after(15ms, [=] { response.fail(error(no_response)); }); };
-    (*world_.marker_requests)[{instance_.context.mirror, request.node}].push_back(
-        {*request.marker_producer_id, deliver, fail});
+    (*world_.marker_requests)[{instance_.name, request.node}].push_back({*request.marker_producer_id, deliver, fail});
     return response;
   }
 
   Response send(const Request& request) {
     const auto name = std::string(&partition_ == &world_.source ? "source " : "destination ") + request.api;
-    world_.trace(instance_.context.mirror + " sends " + name);
+    world_.trace(instance_.name + " sends " + name);
     const auto& faults = world_.faults;
     if (request.guard && world_.settings->seed_phase != SeedPhase::none &&
         world_.happens(faults.kill_while_seeding, "kill while seeding"))

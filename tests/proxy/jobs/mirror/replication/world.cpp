@@ -6,8 +6,8 @@
 
 namespace simulation {
 
-Instance::Instance(World& world, const std::string& name)
-    : clock(world.now), context{clock, {7}, comparisons, {}, {}, {}} {
+Instance::Instance(World& world, std::string label)
+    : name(std::move(label)), clock(world.now), context{clock, {7}, comparisons, {}, {}, {}} {
   context.lease = [this] { return clock.now() < lease_until ? std::optional(era) : std::nullopt; };
   context.random = [&world] { return static_cast<std::uint32_t>(world.random(0, UINT32_MAX)); };
   context.log = [&world](proxy::log::Level level, std::string_view message, proxy::log::Fields fields) {
@@ -274,7 +274,7 @@ void World::heartbeat(Instance& instance) {
   if (&instance != &owner()) return;
   session_until_ = now + session_timeout;
   if (!instance.replicator) {
-    trace(instance.context.mirror + " is assigned the partition");
+    trace(instance.name + " is assigned the partition");
     instance.generation = generation_;
     instance.replicator = std::make_unique<proxy::PartitionReplicator>(connect(*this, instance));
     return;

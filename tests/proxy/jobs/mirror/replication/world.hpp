@@ -108,10 +108,11 @@ class Oracle {
 
 // One process of the mirror. It has its own scheduler, which does not run while the process is paused.
 struct Instance {
-  Instance(World& world, const std::string& name);
+  Instance(World& world, std::string label);
   ~Instance();
   void drop_partition();
 
+  std::string name;
   Clock clock;
   proxy::Semaphore comparisons{clock, 8 << 20};
   proxy::ReplicationContext context;
