@@ -133,6 +133,28 @@ constexpr std::string_view released_prepared_groups =
     R"("members":[{"former":12182867874525732201,"reserved":"mirrorpid-1b342f01-6b42-494c-adc5-f84c93e0c72b",)"
     R"("instance":"","epoch":-1}],"spare":["mirrorpid-674623eb-562d-484d-8904-b76444c6f9a8",)"
     R"("mirrorpid-14a0f70f-7b6c-4ac2-947a-2987ca9f88d8"],"classic":true}]})";
+// Of 0.4.
+constexpr std::string_view released_pairing =
+    R"({"version":1,"clusters":[{"id":"S21vdNqNRbzDEFO1lWBfCQ",)"
+    R"("bootstrap_servers":["127.0.0.1:20983"]},{"id":"SxxBpbduYiRF0_50jRhORg",)"
+    R"("bootstrap_servers":["127.0.0.1:30395"]}]})";
+constexpr std::string_view released_carrying_state =
+    R"({"version":1,"term":0,"step":5,"deployment":"24b2aa2df49d035a","first_cluster":"SxxBpbduYiRF0_50jRhORg",)"
+    R"("active":"SxxBpbduYiRF0_50jRhORg","phase":"commit","tables":null,"transaction_version":2,"former":"",)"
+    R"("former_fenced":true,"attempt":{"id":"9930b73c8e619783","from":"SxxBpbduYiRF0_50jRhORg",)"
+    R"("to":"S21vdNqNRbzDEFO1lWBfCQ","began_at":1799177236317,"failover":false,"may_be_fenced":true,)"
+    R"("fence":{"term":1,"name":"fence-9930b73c8e619783-edb7a70f","chunks":1,"crc32c":3988236047},)"
+    R"("tables":{"term":1,"name":"tables-9930b73c8e619783-504377a0","chunks":1,"crc32c":1346598816},"cancelled":"",)"
+    R"("paused":[],"earlier_fence":null,"unmoved":[],"groups":{"deferred":[],"carried":[5521933034022096886]},)"
+    R"("handover":{"clean":1,"unclean":0,"names":[]}}})";
+constexpr std::string_view released_leased_heartbeat =
+    R"({"version":1,"id":"24b2aa2df49d035a","replica":true,"name":"vm/8447","heartbeat":76,"term":1,"step":2,)"
+    R"("standby":"SxxBpbduYiRF0_50jRhORg",)"
+    R"("problems":["it runs a later release than this command. Upgrade mirrorpid here"],"mechanisms":[],)"
+    R"("transaction_version_2":false,"activity":"","standby_problems":[],"selection":"48518bb6","lease_ms":45000,)"
+    R"("inquiry":"","report":{"term":0,"name":"clients-24b2aa2df49d035a-9453caba-a779f834","chunks":1,)"
+    R"("crc32c":2809788468},"held":[]})";
+// Of 0.5.
 constexpr std::string_view released_checksums = R"({"version":1,"crc32c":[92951157,4166142921]})";
 // With only the first of its `apis`.
 constexpr std::string_view released_client_report =
@@ -387,6 +409,15 @@ TEST_CASE("the topic records of version 2 are read whole") {
 TEST_CASE("a topic record of 0.4 keeps its values when it is written again") {
   const auto released = GENERATE(released_late_start_record, released_reversed_record, released_backfill_record);
   check_rewritten(released, parse_topic_record);
+}
+
+TEST_CASE("a switch's journal of 0.4 is read whole") {
+  check_rewritten(released_pairing, switching::parse_pairing);
+  check_rewritten(released_carrying_state, switching::parse_switch_state);
+  const auto instance = switching::parse_member(released_leased_heartbeat).value();
+  CHECK(instance.problems.empty());
+  CHECK(instance.lease.count() == 45'000);
+  CHECK(instance.report.value().checksum == 2809788468);
 }
 
 TEST_CASE("a topic record of 0.5 keeps its values when it is written again") {
