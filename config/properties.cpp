@@ -130,7 +130,9 @@ Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVe
       if (is_continued(line)) property.is_simple = false;
     }
     if (find_invalid_utf8(property.key + '=' + property.written) != std::string::npos)
-      return {{}, "has ISO 8859-1 or another encoding in line " + std::to_string(number) + ": save it as UTF-8"};
+      return {{},
+              "has ISO 8859-1 or another encoding in line " + std::to_string(number) +
+                  R"(: save it as UTF-8, or use Java's \uXXXX)"};
     property.line = number;
     properties.push_back(std::move(property));
   }

@@ -76,7 +76,8 @@ TEST_CASE("a client file is UTF-8, except in its comments") {
   for (const auto* text : {"k=\xc3\xa9 ", "\xef\xbb\xbfk=\xc3\xa9\r\n", "# \xe9\rk=\xc3\xa9"})
     CHECK(parse(text).value("k") == "\xc3\xa9");
   for (const auto* text : {"\nk=\xe9", "\n\xe9=v", "\nsasl.password=\xe9", "\nk=a\\\n\xe9"})
-    CHECK(lines(parse(text).problems) == Lines{"c: has ISO 8859-1 or another encoding in line 2: save it as UTF-8"});
+    CHECK(lines(parse(text).problems) ==
+          Lines{"c: has ISO 8859-1 or another encoding in line 2: save it as UTF-8, or use Java's \\uXXXX"});
   for (const auto& text : {"\xff\xfek\0=\0\xe9\0"s, "\0k\0=\0v"s})
     CHECK(lines(parse(text).problems) == Lines{"c: is UTF-16 or binary: save it as UTF-8"});
 }

@@ -53,7 +53,7 @@ class Findings(IdentifyCase):
         self.assertIn("billing.properties has ISO 8859-1 or another encoding in line 1", output)
         for user, encoding in encodings.items():
             path = self.passwords / f"{user}.properties"
-            subprocess.run(["iconv", "-f", encoding, "-t", "UTF-8", "-o", path, path], check=True, timeout=TIMEOUT)
+            path.write_bytes(subprocess.check_output(["iconv", "-f", encoding, "-t", "UTF-8", path], timeout=TIMEOUT))
         self.start()
         self.assertTrue(all(self.may_log_in(user, f"{MARK}\u00e9") for user in encodings))
 

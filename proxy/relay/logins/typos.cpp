@@ -38,6 +38,7 @@ std::string value_typo(const std::string& text, const config::Property& line) {
            R"(^(\$|\{[$a-z]+:)[\w.:/ ${(-]+[})]+$|^\{\{.*\}\}$|^\$[A-Z_]{2,}$|^\$[A-Z]+_[A-Z0-9_]+$|^<[\w .:/#-]+>$|^%[A-Z_]+%$)"),
        true, "is a placeholder: write the value, or ${PROVIDER:KEY} with config.providers"},
       {boost::regex(R"(^".*"$|^'.*'$)"), false, "has quotes, which would be part of it: remove them"},
+      {boost::regex("^\xe2\x80[\x9c\x9d].*\xe2\x80\x9d$"), true, "has typographic quotes, which would be part of it"},
       {boost::regex(R"(^#\s|\s(#|//|;))"), false,
        "has a comment, which would be part of it: move that to a line of its own"},
       {boost::regex(R"((sasl|ssl|security|config|bootstrap|client|group)\.[a-z.]+ ?=|\b(password|username)=)"), true,

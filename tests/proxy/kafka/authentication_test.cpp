@@ -46,6 +46,7 @@ TEST_CASE("a JAAS password that was written for Java is unescaped twice") {
   CHECK(login_from(jaas_with(R"(a\\"b\\\\c\u00e9)") + ";").password == "a\"b\\c\xc3\xa9");
   CHECK(login_from(plain + R"(sasl.jaas.config=M required username\="u" password\="a\=";)").password == "a=");
   CHECK(login_from(plain + R"(sasl.jaas.config: M required username="u" password="a\\=";)").password == "a=");
+  CHECK(login_from("\u00a0# a pasted comment\n" + jaas_with("a") + ";").password == "a");
   CHECK(login_from(jaas_with("a\u00a0=\u201c") + ";").password == "a\u00a0=\u201c");
 }
 

@@ -86,7 +86,8 @@ bool has_doubtful_backslash(std::string jaas) {
 
 // Web pages and word processors leave these characters, and a key or password would silently include them.
 bool has_pasted_character(std::string_view line) {
-  constexpr std::string_view pasted[] = {"\u00a0", "=\u201c", "=\u201d", "=\u201e", "=\u2018", "= \u201c", "=\u00ab"};
+  constexpr std::string_view pasted[] = {"\u00a0",  "=\u201c", "=\u201d",  "=\u201e",
+                                         "=\u2018", "=\u2019", "= \u201c", "=\u00ab"};
   for (bool is_quoted = false; !line.empty(); line.remove_prefix(1)) {
     if (line[0] == '"') is_quoted = !is_quoted;
     if (!is_quoted && has_prefix(line, pasted)) return true;
@@ -182,8 +183,8 @@ class Translation {
   void translate(const Property& property) {
     const auto& key = property.key;
     if (key == "bootstrap.servers" || key == "metadata.broker.list" || key.starts_with("config.providers")) return;
-    const bool may_matter =
-        is_security_property(key) || is_for_registry(key) || (has_pasted_character(key) && !property.value.empty());
+    const bool may_matter = is_security_property(key) || is_for_registry(key) ||
+                            (has_pasted_character(key) && !property.value.empty() && key.find('#') == npos);
     if (may_matter && has_pasted_character(key + '=' + property.written))
       return fail(property.line,
                   "this line has a no-break space or a typographic quote: replace it with an ordinary one. "
@@ -236,9 +237,11 @@ class Translation {
 
   void translate_login(const Property& jaas) {
     if (jaas.has_malformed_escape || (jaas.is_simple && has_doubtful_backslash(jaas.written)))
-      return fail(jaas.line,
-                  R"(sasl.jaas.config has a backslash that Java would drop or reject: write \\\\ for a )"
-                  R"(backslash and \\" for a quote, or use sasl.username and sasl.password, which need no escapes)");
+      return fail(
+          jaas.line,
+          R"(sasl.jaas.config has a backslash that Java would drop or reject: remove it if it only escapes a sign, )"
+          R"(as in \=. Otherwise write \\\\ for a backslash and \\" for a quote, or use sasl.username and )"
+          "sasl.password, which need no escapes");
     const auto entry = config::parse_jaas(jaas.value);
     if (!entry.value) return fail(jaas.line, "sasl.jaas.config " + entry.problem);
     const auto properties = translate_jaas(*entry.value, uses_msk_iam() ? "AWS_MSK_IAM" : mechanism());
