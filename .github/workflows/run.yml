@@ -21,7 +21,7 @@ jobs:
       COMMAND: ${{ inputs.command }}
       CCACHE_DIR: /root/.cache/ccache
       CCACHE_MAXSIZE: 2G
-      # The compiler's output: ccache's files, clang-tidy's passes, librdkafka, and the earlier releases that tests build.
+      # The compiler's output: ccache's files, clang-tidy's passes, librdkafka, and the last release, which tests build.
       COMPILED: |
         /root/.cache/ccache
         /root/.cache/mirrorpid/clang-tidy

@@ -39,7 +39,7 @@ def _compare(title, shape, start):
     with contextlib.ExitStack() as stack:
         bench = measure.Bench(stack, _SECONDS)
         relays = []
-        for program in (mirrorpid.program(), released.program(released.V0_10)):
+        for program in (mirrorpid.program(), released.program()):
             with mock.patch.dict(os.environ, MIRRORPID=str(program)):
                 relays.append(start(bench, shape))
         idle = [measure.resident(process.pid) for process, _ in relays]

@@ -1,4 +1,4 @@
-"""The parts of `./test.sh --all`: what the pages say of them, and which of them needs earlier releases."""
+"""The parts of `./test.sh --all`: what the pages say of them, and which of them needs the last release."""
 
 import re
 import subprocess
@@ -31,10 +31,9 @@ class Parts(unittest.TestCase):
         cells = re.findall(r"(?m)^\|.*\|(.*)\|$", table_with("a change to", "CONTRIBUTING.md"))
         self.assertEqual(set(re.findall(r"`([\w-]+)`", "".join(cells))), set(parts()) - {"default", "rest"})
 
-    def test_only_upgrade_tests_use_an_earlier_release(self):
+    def test_only_upgrade_tests_use_the_last_release(self):
         users = [path for path in END_TO_END.rglob("*.py") if "released.program(" in path.read_text()]
-        others = [path for path in users if not path.name.endswith("_upgrade.py")]
-        self.assertEqual(others, [END_TO_END / "mirror/cutover/upgrades.py"])  # the scenarios of test_cutover_upgrade
+        self.assertEqual(sorted(users), sorted(END_TO_END.rglob("test_*_upgrade.py")))
 
     def test_a_wrong_module_is_named_before_anything_is_installed(self):
         for name, message in (

@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from tests.bench.mirror.cluster import Route, Topics
 from tests.bench.mirror.harness import megabytes
 from tests.bench.mirror.mirrors import Mirror, Mirrorpid
-from tests.end_to_end import released
 from tests.support import kafka_wire, mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
 
@@ -129,8 +128,8 @@ class Command(Merger):
 
 def releases() -> dict[str, pathlib.Path]:
     """The programs by name, with that of 0.9 if MIRRORPID_RELEASED_0_9 names it."""
-    last = {"0.9": released.program(released.V0_9)} if os.environ.get(released.V0_9.variable) else {}
-    return {Mirrorpid.name: mirrorpid.program(), **last}
+    given = os.environ.get("MIRRORPID_RELEASED_0_9")
+    return {Mirrorpid.name: mirrorpid.program(), **({"0.9": pathlib.Path(given)} if given else {})}
 
 
 def join_and_keep(prefix: str) -> list[OneFile]:
@@ -152,9 +151,8 @@ def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
 
 def released_programs(source_cluster_id: str) -> list[Merger]:
     """Empty unless MIRRORPID_RELEASED_0_9 names the program."""
-    if not os.environ.get(released.V0_9.variable):
+    if not (program := releases().get("0.9")):
         return []
-    program = released.program(released.V0_9)
     return [
         OneFile("0.9, join", "released-joined.", program, batches="join"),
         CommandWithProxy("0.9: merge + proxy", "released-command.", program, source_cluster_id),

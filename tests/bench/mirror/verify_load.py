@@ -8,7 +8,8 @@ import time
 from collections.abc import Iterator
 
 from tests.bench.mirror.harness import Harness, megabytes
-from tests.end_to_end import admin, released
+from tests.bench.mirror.mergers import releases
+from tests.end_to_end import admin
 from tests.support import kafka_batch, mirrorpid
 
 _BATCH_RECORDS = 2000
@@ -26,9 +27,7 @@ def run(bench: Harness, program: pathlib.Path, *words: str) -> tuple[float, floa
 
 
 def _compare(bench: Harness, load: str, *words: str) -> None:
-    programs = {"mirrorpid": mirrorpid.program()}
-    if os.environ.get(released.V0_9.variable):
-        programs["0.9"] = released.program(released.V0_9)
+    programs = releases()
     rounds = [[run(bench, program, "verify", *words) for program in programs.values()] for _ in range(bench.rounds)]
     for name, runs in zip(programs, zip(*rounds, strict=True), strict=True):
         seconds, cpu, memory = (statistics.median(column) for column in zip(*runs, strict=True))

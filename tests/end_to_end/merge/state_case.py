@@ -31,8 +31,8 @@ class StateCase(unittest.TestCase):
         SOURCE.create_topic(self.topic)
         self.merge_line = f"merge --from {SOURCE.bootstrap[0]} {self.to} {self.topic}"
 
-    def command(self, line, exit_code=0, program=None):
-        words = [(program or mirrorpid.program()).resolve(), *shlex.split(line)]
+    def command(self, line, exit_code=0):
+        words = [mirrorpid.program().resolve(), *shlex.split(line)]
         done = subprocess.run(words, cwd=self.directory, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(done.returncode, exit_code, done.stderr)
         return done.stdout + done.stderr

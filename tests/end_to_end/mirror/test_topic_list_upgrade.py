@@ -1,4 +1,4 @@
-"""Earlier releases share the standby's topic list with this one."""
+"""The last release shares the standby's topic list with this one."""
 
 import unittest
 
@@ -9,19 +9,8 @@ from tests.support.process import wait_until
 
 
 class Upgrade(TopicListCase):
-    def test_a_list_of_0_7_continues_beside_a_new_instance(self):
-        self.share_a_list_and_rewind("mixed", released.program(released.V0_7))
-        self.assertEqual(self.synced("mixed"), 10)
-
-    def test_a_list_of_0_8_continues_beside_a_new_instance(self):
-        self.share_a_list_and_rewind("shared", released.program(released.V0_8))
-        self.assertEqual(self.synced("shared"), 10)
-
-    def test_a_list_of_0_9_continues_beside_a_new_instance(self):
-        self.share_a_list_and_rewind("listed", released.program(released.V0_9))
-        self.assertEqual(self.synced("listed"), 10)
-
-    def share_a_list_and_rewind(self, name, old):
+    def test_its_list_continues_beside_a_new_instance(self):
+        name, old = "listed", released.program()
         options = ["--group", f"mirrorpid-{name}", "--groups", name]
         for topic in (f"{name}-in", f"{name}-out", f"{name}-spare"):
             self.create(topic)
@@ -47,6 +36,7 @@ class Upgrade(TopicListCase):
         code, output, errors = self.shell.run(f"{old} failover {self.lost} {name}-out {name}-spare --yes")
         self.assertEqual(code, 1, output + errors)
         self.follow(self.find(self.call(1, f"failover {self.lost} {name}-in --yes"), "rewind", name))
+        self.assertEqual(self.synced(name), 10)
 
 
 if __name__ == "__main__":

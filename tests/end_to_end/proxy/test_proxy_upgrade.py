@@ -35,7 +35,7 @@ class Upgrade(unittest.TestCase):
         hub.create_topic("orders")
         source = Source("eu", kafka.random_cluster_id())
         extra = {"state": {"partitions": 1}, "admin": {"listen": f"127.0.0.1:{ports.free_ports()}"}}
-        with mock.patch.dict(os.environ, MIRRORPID=str(released.program(released.V0_10))):
+        with mock.patch.dict(os.environ, MIRRORPID=str(released.program())):
             old = self.enterContext(Mirrorpid([source], hub.bootstrap, extra))
         self.assertEqual((0, []), self.check(old))
         self.copy_transaction(old, 0)

@@ -188,16 +188,17 @@ class Applications:
         (self.directory / f"stop-{kind}").touch()
         self._wait(lambda _, events: any(one.kind == "stopped" for one in events), names, f"the {kind} to stop")
 
-    def finish_and_check(self, test, cluster, spared_since=0):
-        """From the time `spared_since` on, no member may have lost partitions, failed to commit or read twice."""
+    def finish_and_check(self, test, cluster, spared=True):
+        """With `spared`, no member may have lost partitions, failed to commit or read twice."""
         self.stop("producers", self.names(*PRODUCERS))
         for program, roles in self._roles.items():
             stored = committed_records(cluster, f"{program}-in")
             for role in roles:
                 with test.subTest(role=f"{program}-{role}"):
                     self._check(test, cluster, role, f"{program}-{role}", stored)
-                    if not (program.endswith("franz") and role == "transform"):  # see "Groups" in docs/switch.md
-                        self._check_spared(test, f"{program}-{role}", spared_since)
+                    # For franz-go, see "Groups" in docs/switch.md.
+                    if spared and not (program.endswith("franz") and role == "transform"):
+                        self._check_spared(test, f"{program}-{role}")
         self.stop("consumers", self.names())
 
     def _check(self, test, cluster, role, name, stored):
@@ -211,15 +212,15 @@ class Applications:
             results = committed_records(cluster, name)
             (self._check_copy if role == "transform" else self._check_counts)(test, stored, results)
 
-    def _check_spared(self, test, name, since):
+    def _check_spared(self, test, name):
         read, disturbances = set(), []
         for event in self.events()[name]:
             if event.kind in ("lost", "rebalanced") or (event.kind == "read" and event.details in read):
                 disturbances.append(event)
             elif event.kind == "read":
                 read.add(event.details)
-        if counted := [one for one in disturbances if one.time >= since]:  # assertEqual would abbreviate them
-            test.fail(f"{len(counted)} disturbances (`read`: a second time), first {counted[:4]}")
+        if disturbances:  # assertEqual would abbreviate them
+            test.fail(f"{len(disturbances)} disturbances (`read`: a second time), first {disturbances[:4]}")
 
     def _check_producer(self, test, name, stored):
         """Every acknowledged record is there once and in order, and no other."""

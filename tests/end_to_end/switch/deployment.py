@@ -19,12 +19,9 @@ def findings(output, code):
 
 
 class Deployment:
-    def __init__(
-        self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT, has_cluster_id=True
-    ):
-        """`listener`: more keys of the source, or a list of such for several. In a value, `{instance}` is replaced.
-        `has_cluster_id`: the files name the destination's ID, which a first start needs."""
-        self.has_cluster_id = has_cluster_id
+    def __init__(self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT):
+        """`listener`: more keys of the source, or a list of such for several. In a value, `{instance}` is replaced."""
+        self.has_cluster_id = True  # the files name the destination's ID, which a first start needs
         self._timeout = timeout
         self.destination, self.peer = destination, peer
         self.switch_settings = switch or {}

@@ -1,6 +1,5 @@
 """Switches that fail, and the failover, under librdkafka's clients. Their output is held to the released JSON."""
 
-import math
 import re
 import signal
 import unittest
@@ -76,7 +75,7 @@ class SwitchFailures(SwitchCase):
         self.deployment.wait_for_phase("idle")
         self.deployment.switch(self.b, *SETTLE)
         self.expect_clients_at(self.b)
-        self.running.finish_and_check(self, self.b, spared_since=math.inf)  # the holds can outlast a session
+        self.running.finish_and_check(self, self.b, spared=False)  # the holds can outlast a session
         self.assert_released_journal_keys(self.b)
 
         source_topics.produce(self.b, "__mirrorpid_switch", [(b"state/9/0", b'{"version": 2}')])

@@ -1,7 +1,6 @@
 """Many switches under running clients, while instances, brokers and the command are killed at random moments."""
 
 import collections
-import math
 import os
 import random
 import time
@@ -73,7 +72,7 @@ class SwitchKills(SwitchCase):
                 deployment.reverse()
             running.wait_for_progress()
         print(dict(self.outcomes))
-        running.finish_and_check(self, active, spared_since=math.inf)
+        running.finish_and_check(self, active, spared=False)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,5 @@
 """No mirror changes a topic after its promotion."""
 
-import copy
 import signal
 
 from tests.end_to_end import admin
@@ -81,16 +80,6 @@ def a_held_request_arrives_late(drill, api, name):
         drill.call("reverse")
         drill.assert_mirroring()
         drill.assert_not_recopied()
-
-
-@scenario(long=True)
-def promote_refuses_while_an_older_instance_is_a_member(drill):
-    drill.mirrored()
-    older = copy.copy(drill.a)
-    older.client_id = "mirrorpid"
-    admin.subscribe(older, drill.mirror_group, drill.topic, [0, 1])
-    with drill.unchanged():
-        drill.assertIn("older release", drill.call("promote", exit_code=3).text())
 
 
 @scenario(long=True)

@@ -34,8 +34,6 @@ _LITERAL, _PREFIXED, _ALL_OPERATIONS, _TOPIC_OVERRIDE = 3, 4, 2, 1
 
 
 class Site(kafka.Cluster):
-    client_id = "tests"
-
     def __init__(self, version, nodes):
         extra = {"default.replication.factor": nodes, "log.cleaner.backoff.ms": 1000, "num.io.threads": 4}
         extra["log.retention.check.interval.ms"] = 1000
@@ -64,9 +62,7 @@ class Site(kafka.Cluster):
         return properties | {"sasl.enabled.mechanisms": "PLAIN", "listener.name.login.plain.sasl.jaas.config": jaas}
 
     def connect(self, node=1, timeout=_TIMEOUT):
-        connection = super().connect(node, timeout)
-        connection.client_id = self.client_id
-        return connection
+        return super().connect(node, timeout)
 
     @property
     def servers(self):

@@ -26,7 +26,7 @@ def codes(findings):
     return {one["code"] for one in findings}
 
 
-class StatusCase(Case):
+class Cases(Case):
     def assess(self, *reasons, arguments=()):
         """Asserts the codes of the reasons and the exit code, and returns the mirror's part of the output."""
         process = self._spawn("status", "--format", "json", *arguments)
@@ -69,8 +69,6 @@ class StatusCase(Case):
                 stack.enter_context(self.source.relay.holding_responses(api, lambda _: True))
             yield
 
-
-class Cases(StatusCase):
     def test_without_a_mirror_only_a_complete_copy_is_ready(self):
         self.topic += "-long" * 20
         self.create_source()

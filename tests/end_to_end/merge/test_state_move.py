@@ -1,10 +1,10 @@
-"""Release 0.5 refuses a state topic that has moved, or whose restore has not finished."""
+"""The state topic moves while brokers are upgraded and rolled back, and its restore is killed."""
 
 import re
 import shlex
 import unittest
 
-from tests.end_to_end import admin, kafka, released
+from tests.end_to_end import admin, kafka
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.state_case import FALLBACK, SOURCE, TIMEOUT, USUAL, StateCase
 from tests.end_to_end.reserving_kafka import VERSION, restart
@@ -17,7 +17,7 @@ def setUpModule():
     unittest.enterModuleContext(SOURCE)
 
 
-class Upgrade(StateCase):
+class Move(StateCase):
     def test_a_rolling_upgrade_and_its_rollback(self):
         self.start_hub(kafka.Cluster(VERSION, nodes=2))
         once = f"{self.merge_line} --once"
@@ -47,7 +47,6 @@ class Upgrade(StateCase):
             self.merge("rolled back", 5)
             self.assertEqual(len(self.salts(FALLBACK)), 1)
             self.assertNotEqual(self.send(owner, self.topic, 1 << 40), 0)
-            self.assertIn("cleanup.policy", self.command(once, 1, released.program(released.V0_5)))
             self.assertEqual(StateTopic(self.hub, USUAL).records, former)
 
         admin.alter_configs(self.hub, USUAL, {"cleanup.policy": "compact", "retention.ms": -1})
@@ -75,11 +74,9 @@ class Upgrade(StateCase):
         once = f"{self.merge_line} --once"
         self.assert_refused(once, "has not finished")
         self.assert_refused(backup, "has not finished")
-        self.assertIn("cleanup.policy", self.command(once, 1, released.program(released.V0_5)))
         self.command(restore)
         self.command(f"state backup again {self.to}")
         self.assertEqual((self.directory / "again").read_bytes(), (self.directory / "good").read_bytes())
-        self.command(once, 0, released.program(released.V0_5))
         self.assertEqual(self.merge("second", 1 << 40, 1), salted)
 
 
