@@ -36,6 +36,8 @@ def scenario(*variants, long=(), exclusive=False):
 class Suite(unittest.TestCase):
     """A subclass names its modules of scenarios, and the version and broker count of each cluster."""
 
+    site_class = Site  # its arguments are `a` and `b`
+
     def __init_subclass__(cls, modules, a, b):
         super().__init_subclass__()
         cls._shapes, cls._scenarios, cls._selected = (a, b), {}, set()
@@ -52,7 +54,7 @@ class Suite(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls._sites = [Site(*shape) for shape in cls._shapes]
+        cls._sites = [cls.site_class(*shape) for shape in cls._shapes]
         kafka.start_all(cls._sites)
         for site in cls._sites:
             cls.addClassCleanup(site.close)
