@@ -99,7 +99,7 @@ def _pattern(text: str) -> re.Pattern[str]:
 
 
 def _parse_arguments() -> argparse.Namespace:
-    epilog = "The merge loads also measure the program of 0.9 if MIRRORPID_RELEASED_0_9 names it."
+    epilog = "The merge loads also measure the program of 0.10 if MIRRORPID_RELEASED_0_10 names it."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")

@@ -13,7 +13,7 @@ from tests.bench.mirror.mirrors import DefaultMirrorMaker, Mirror, MirrorMaker
 _PARTITIONS, _RECORDS = 24, 1_500_000
 _KEY_BYTES, _VALUE_BYTES = 20, 260
 _KEEP_SECONDS = 10  # from the first record on: `keep` would need minutes for all records
-_TARGETS = {"mirrorpid, join": "the rates of the loop and of 0.9", "mirrorpid, keep": "the rate of 0.9"}
+_TARGETS = {"mirrorpid, join": "the rates of the loop and of 0.10", "mirrorpid, keep": "the rate of 0.10"}
 
 
 def _measure(bench: Harness, topics: Topics, program: Mirror) -> rounds.Figures:

@@ -127,9 +127,9 @@ class Command(Merger):
 
 
 def releases() -> dict[str, pathlib.Path]:
-    """The programs by name, with that of 0.9 if MIRRORPID_RELEASED_0_9 names it."""
-    given = os.environ.get("MIRRORPID_RELEASED_0_9")
-    return {Mirrorpid.name: mirrorpid.program(), **({"0.9": pathlib.Path(given)} if given else {})}
+    """The programs by name, with that of 0.10 if MIRRORPID_RELEASED_0_10 names it."""
+    given = os.environ.get("MIRRORPID_RELEASED_0_10")
+    return {Mirrorpid.name: mirrorpid.program(), **({"0.10": pathlib.Path(given)} if given else {})}
 
 
 def join_and_keep(prefix: str) -> list[OneFile]:
@@ -150,13 +150,13 @@ def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
 
 
 def released_programs(source_cluster_id: str) -> list[Merger]:
-    """Empty unless MIRRORPID_RELEASED_0_9 names the program."""
-    if not (program := releases().get("0.9")):
+    """Empty unless MIRRORPID_RELEASED_0_10 names the program."""
+    if not (program := releases().get("0.10")):
         return []
     return [
-        OneFile("0.9, join", "released-joined.", program, batches="join"),
-        CommandWithProxy("0.9: merge + proxy", "released-command.", program, source_cluster_id),
-        OneFile("0.9: serve with merges", "released-served.", program),
+        OneFile("0.10, join", "released-joined.", program, batches="join"),
+        CommandWithProxy("0.10: merge + proxy", "released-command.", program, source_cluster_id),
+        OneFile("0.10: serve with merges", "released-served.", program),
     ]
 
 

@@ -105,10 +105,10 @@ class _Load:
 
 def _target(program: Mirror) -> str:
     if not isinstance(program, mergers.OneFile) or not _joins(program):
-        return "the rate of 0.9"
+        return "the rate of 0.10"
     if "origin_header" in program.keys:
         return "MirrorMaker 2's rate"
-    return "the rates of the loop and of 0.9, in 100 MB"
+    return "the rates of the loop and of 0.10, in 100 MB"
 
 
 def _compare(bench: Harness, name: str, load: _Load, programs: list[Mirror], rounds: int) -> None:
@@ -120,14 +120,14 @@ def _compare(bench: Harness, name: str, load: _Load, programs: list[Mirror], rou
                 with bench.attempt(name, program.name):
                     runs[program.name].append(load.measure(program, checks=number == 0))
                     print(f"{name}, round {number + 1}, {program.name}: {runs[program.name][-1]}", file=sys.stderr)
-    baselines: dict[bool, float] = {}  # the rates of 0.9, by whether it joins
+    baselines: dict[bool, float] = {}  # the rates of 0.10, by whether it joins
     for program in (one for one in programs if runs[one.name]):
         rate = statistics.median_low(run.rate for run in runs[program.name])
         run = next(run for run in runs[program.name] if run.rate == rate)
         baseline = baselines.get(_joins(program)) if isinstance(program, mergers.Merger) else None
-        ratio = f", {rate / baseline:,.1f} times 0.9" if baseline else ""
+        ratio = f", {rate / baseline:,.1f} times 0.10" if baseline else ""
         bench.row(name, program.name, f"{run}{ratio}", _target(program), run.copy)
-        if program.name.startswith("0.9"):
+        if program.name.startswith("0.10"):
             baselines[_joins(program)] = rate
 
 

@@ -10,6 +10,7 @@ from tests.end_to_end import kafka, released, source_topics
 from tests.end_to_end.topic_reader import read_batches
 from tests.proxy.peers import produce, wait_for_log
 from tests.support import kafka_batch, kafka_wire, ports
+from tests.support.findings import codes_of, problems_in
 from tests.support.mirrorpid import Mirrorpid, Source, program
 
 TIMEOUT = 120  # seconds
@@ -21,7 +22,7 @@ class Upgrade(unittest.TestCase):
         """The new program's exit code, and the codes of its problems."""
         command = [program(), "check", "--connect", "--format", "json", "--config", proxy.directory / "mirrorpid.yaml"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
-        return done.returncode, [problem["code"] for problem in json.loads(done.stdout)["problems"]]
+        return done.returncode, codes_of(problems_in(json.loads(done.stdout)))
 
     def copy_transaction(self, proxy, sequence):
         producer = {"producer_id": 5, "producer_epoch": 0, "base_sequence": sequence}
