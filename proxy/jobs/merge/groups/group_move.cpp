@@ -164,11 +164,8 @@ Async<> GroupMove::read_group(MovingGroup& group) {
 void GroupMove::check_activity(MovingGroup& group, const GroupStates& now) const {
   const auto check = [&](const FindingType& refusal, const std::string& activity, const std::string& place) {
     if (!activity.empty())
-      group.plan.refuse(
-          refusal,
-          fmt::format(
-              "{} at {}. Stop the application there; a member that was killed stays until its session times out",
-              activity, place));
+      group.plan.refuse(refusal, fmt::format("{} at {}", activity, place),
+                        "Stop the application there; a member that was killed stays until its session times out");
   };
   check(is_back() ? refused::members : refused::target_members, activity_of(group.states.at_hub, now.at_hub),
         "the destination");
@@ -197,8 +194,9 @@ void GroupMove::find_inputs(MovingGroup& group) const {
   for (const auto& input : group.inputs)
     if (input.committed > input.partition.end)
       group.plan.refuse(refused::not_checked,
-                        fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset there",
-                                    input.offset(), input.name(), input.partition.end));
+                        fmt::format("the group is at offset {} of {}, which ends at {}", input.offset(), input.name(),
+                                    input.partition.end),
+                        "Reset its offset there");
   if (group.plan.findings.has(refused::not_checked)) group.inputs.clear();
 }
 

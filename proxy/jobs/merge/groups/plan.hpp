@@ -48,8 +48,8 @@ struct GroupPlan {
   Commit commit = Commit::none;
   std::string commit_error = {};
 
-  void refuse(const FindingType& type, std::string reason) {
-    findings.add(type, Severity::problem, {}, std::move(reason));
+  void refuse(const FindingType& type, std::string message, std::string remedy = {}) {
+    findings.add(type, Severity::problem, {}, std::move(message), std::move(remedy));
   }
   Findings judged(const AcceptedCodes& accepted) const {
     return with_overrides(findings, refused::acceptable, accepted);

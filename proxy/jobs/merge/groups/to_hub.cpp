@@ -30,20 +30,18 @@ void check_records(const Input& input, const inspect::PartitionVerdict& verdict,
                             to_string(input.partition.to)));
   if (offset <= verdict.counts.last_missing)
     plan.refuse(refused::records_missing,
-                fmt::format("{} lacks unread records of {}. Let the group read past offset {} at the source",
-                            to_string(input.partition.to), input.name(), verdict.counts.last_missing));
+                fmt::format("{} lacks unread records of {}", to_string(input.partition.to), input.name()),
+                fmt::format("Let the group read past offset {} at the source", verdict.counts.last_missing));
   if (offset <= verdict.last_left_out)
-    plan.refuse(
-        refused::records_missing,
-        fmt::format("`chained` leaves out unread records of {}. Let the group read past offset {} at the source",
-                    input.name(), verdict.last_left_out));
+    plan.refuse(refused::records_missing, fmt::format("`chained` leaves out unread records of {}", input.name()),
+                fmt::format("Let the group read past offset {} at the source", verdict.last_left_out));
   if (!input.is_merge_behind()) return;
   const auto position = input.partition.position();
-  plan.refuse(
-      refused::merge_behind,
-      fmt::format("the group is at offset {} of {}, and the merge {}. Let the merge catch up", offset, input.name(),
-                  position ? fmt::format("at {}", *position)
-                           : "has no position for " + input.partition.to.topic + ", so check `into`"));
+  plan.refuse(refused::merge_behind,
+              fmt::format("the group is at offset {} of {}, and the merge {}", offset, input.name(),
+                          position ? fmt::format("at {}", *position)
+                                   : "has no position for " + input.partition.to.topic + ", so check `into`"),
+              "Let the merge catch up");
 }
 
 // How many source topics the file merges into each topic of the hub.
@@ -153,11 +151,12 @@ Async<> check_other_sources(const std::vector<Source>& sources, std::vector<Movi
       if (strangers.empty()) continue;
       const bool is_empty = co_await was_never_written(sources[index].clusters->source, topic.name);
       if (is_empty) continue;
-      const auto reason = fmt::format(
-          "{} also gets the records of {}, where the group has no offsets. To give it those records too, use "
-          "kafka-consumer-groups.sh there with --reset-offsets --to-earliest",
-          target, sources[index].place_of(topic.name));
-      for (auto* group : strangers) group->plan.refuse(refused::other_sources, reason);
+      const auto reason = fmt::format("{} also gets the records of {}, where the group has no offsets", target,
+                                      sources[index].place_of(topic.name));
+      for (auto* group : strangers)
+        group->plan.refuse(
+            refused::other_sources, reason,
+            "To give it those records too, use kafka-consumer-groups.sh there with --reset-offsets --to-earliest");
     }
 }
 

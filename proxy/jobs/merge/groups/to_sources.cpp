@@ -37,9 +37,11 @@ PlannedOffset plan_source_offset(const Input& input, const SourceOffset& found, 
                                  GroupPlan& plan) {
   const auto offset = found.offset(read);
   if (may_have_deleted(input.partition, offset, read.from))
-    plan.refuse(refused::records_missing, fmt::format("the group would continue at offset {} of {}, whose log now "
-                                                      "begins at {}. Let it catch up at the destination",
-                                                      offset, input.name(), read.from));
+    plan.refuse(refused::records_missing,
+                fmt::format("the group would continue at offset {} of {}, whose log now "
+                            "begins at {}",
+                            offset, input.name(), read.from),
+                "Let it catch up at the destination");
   return {input.source.clusters->source_id, input.partition.from, std::max(offset, read.from), found.reread(read)};
 }
 
@@ -57,10 +59,10 @@ Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
       const auto read_to = progress_at_hub(group, input, log.log_start);
       const auto hub_offset = read_to.value_or(log.log_start);
       if (hub_offset > log.high_watermark)
-        group.plan.refuse(
-            refused::not_checked,
-            fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset at the destination",
-                        hub_offset, to_string(target), log.high_watermark));
+        group.plan.refuse(refused::not_checked,
+                          fmt::format("the group is at offset {} of {}, which ends at {}", hub_offset,
+                                      to_string(target), log.high_watermark),
+                          "Reset its offset at the destination");
       const bool has_rivals =
           writers[target] > 1 || input.source.clusters->positions.source_ids(target.topic).size() != 1;
       auto& all = by_partition[&input.partition];

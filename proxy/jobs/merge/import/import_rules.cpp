@@ -20,20 +20,17 @@ std::optional<std::int64_t> choose_offset(const inspect::SurveyedPartition& part
   const auto offset = *offsets.begin();
   if (offsets.size() > 1)
     plan.refuse(refused::several_connectors,
-                fmt::format("connectors differ about {}: {}. Choose the one that has run last with --connector", name,
-                            fmt::join(choices, ", ")));
+                fmt::format("connectors differ about {}: {}", name, fmt::join(choices, ", ")),
+                "Choose the one that has run last with --connector");
   else if (offset < 0)
-    plan.refuse(
-        refused::bad_offset,
-        fmt::format("the stored value for {} is not like {{\"offset\":1910}}. Correct it, or leave the topic out "
-                    "with --exclude",
-                    name));
+    plan.refuse(refused::bad_offset, fmt::format("the stored value for {} is not like {{\"offset\":1910}}", name),
+                "Correct it, or leave the topic out with --exclude");
   else if (offset > partition.end)
     plan.refuse(refused::bad_offset,
                 fmt::format("the copier is at offset {} of {}, which ends at {}. So the offsets are another cluster's, "
-                            "or the topic was recreated or truncated. Name the right copier, or leave the topic out "
-                            "with --exclude",
-                            offset, name, partition.end));
+                            "or the topic was recreated or truncated",
+                            offset, name, partition.end),
+                "Name the right copier, or leave the topic out with --exclude");
   else
     return offset;
   return std::nullopt;
@@ -66,20 +63,19 @@ void plan_partition(const MergeRoute& route, const inspect::SurveyedPartition& p
                             partition.from.topic));
   if (choice.outdated)
     plan.refuse(refused::recreated,
-                fmt::format("{} or its destination topic was recreated since the merge last ran. Unless the copier has "
-                            "copied the new topic, leave it out with --exclude",
-                            partition.from.topic));
+                fmt::format("{} or its destination topic was recreated since the merge last ran", partition.from.topic),
+                "Unless the copier has copied the new topic, leave it out with --exclude");
   else if (facts.is_newer && partition.log_start < *result.copier_offset)
-    plan.refuse(refused::recreated,
-                fmt::format("the copier has stored its offset of {} before that partition's oldest record was written. "
-                            "Unless its producers' clocks are ahead, the topic was recreated since, so leave it out "
-                            "with --exclude",
-                            to_string(partition.from)));
+    plan.refuse(
+        refused::recreated,
+        fmt::format("the copier has stored its offset of {} before that partition's oldest record was written",
+                    to_string(partition.from)),
+        "Unless its producers' clocks are ahead, the topic was recreated since, so leave it out with --exclude");
   if (!facts.has_copies && *result.copier_offset > 0)
     plan.refuse(refused::no_copies,
-                fmt::format("the destination has never had a record in {}, so the copier has written {} elsewhere. "
-                            "Correct {}, or leave the topic out with --exclude",
-                            partition.to.topic, partition.from.topic, route.clusters.setting("into")));
+                fmt::format("the destination has never had a record in {}, so the copier has written {} elsewhere",
+                            partition.to.topic, partition.from.topic),
+                fmt::format("Correct {}, or leave the topic out with --exclude", route.clusters.setting("into")));
   // The merge would report deleted offsets as its own loss, even if they were only a transaction's marker.
   result.position = std::max(*result.copier_offset, partition.log_start);
   result.deleted = *result.position - *result.copier_offset;

@@ -35,15 +35,15 @@ Async<CopierOffsets> read_group_offsets(kafka::Client& source, std::string group
   const auto types = co_await group_move::list_group_types(source);
   const auto state = co_await group_move::read_group_state(source, types, group);
   if (state.members > 0 || state.has_pending_offsets)
-    plan.refuse(refused::members,
-                fmt::format("the group {} has {}. Stop the copier; a member that was killed stays until its session "
-                            "times out",
-                            group, state.members > 0 ? "members" : "offsets in an open transaction"));
+    plan.refuse(
+        refused::members,
+        fmt::format("the group {} has {}", group, state.members > 0 ? "members" : "offsets in an open transaction"),
+        "Stop the copier; a member that was killed stays until its session times out");
   CopierOffsets offsets;
   for (const auto& [partition, offset] : state.offsets)
     if (offset >= 0) offsets[partition][group] = {offset};
   if (offsets.empty())
-    plan.refuse(refused::no_offsets, fmt::format("the group {} has no offsets at the source. Check its name", group));
+    plan.refuse(refused::no_offsets, fmt::format("the group {} has no offsets at the source", group), "Check its name");
   co_return offsets;
 }
 
@@ -101,14 +101,13 @@ Async<std::set<TopicPartition>> newer_than_offsets(kafka::Client& source,
 Async<> require_stopped_merge(MergeClusters& clusters, ImportPlan& plan) {
   const auto foreign = co_await judge_group(clusters);
   if (foreign && foreign->severity == Severity::problem)
-    co_return plan.refuse(refused::members, foreign->explanation());
+    co_return plan.refuse(refused::members, foreign->message, foreign->remedy);
   const auto types = co_await group_move::list_group_types(clusters.source);
   const auto state = co_await group_move::read_group_state(clusters.source, types, clusters.group);
   if (state.members > 0)
     plan.refuse(refused::members,
-                fmt::format("the merge is running, or another merge with its group {}. Stop all their instances; one "
-                            "that was killed stays in the group until its session times out",
-                            clusters.group));
+                fmt::format("the merge is running, or another merge with its group {}", clusters.group),
+                "Stop all their instances; one that was killed stays in the group until its session times out");
 }
 
 Async<> plan_partitions(MergeClusters& clusters, const CopierOffsets& offsets, ImportPlan& plan) {
@@ -228,8 +227,8 @@ Async<> OffsetImport::commit() {
     auto again = co_await plan_merge(merges_[index]);
     if (again.may_commit(request_) && !std::ranges::equal(plan.partitions, again.partitions, is_same_import))
       again.refuse(refused::changed,
-                   "the copier's offsets, the merge's positions or the topics have changed during this command. Make "
-                   "sure that the copier and the merge have stopped, and repeat the command");
+                   "the copier's offsets, the merge's positions or the topics have changed during this command",
+                   "Make sure that the copier and the merge have stopped, and repeat the command");
     if (!again.may_commit(request_)) {
       plan = std::move(again);
       continue;

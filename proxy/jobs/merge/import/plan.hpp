@@ -65,8 +65,8 @@ struct ImportPlan {
   bool is_committed = false;
   std::string error = {};  // a cluster cannot be used, or the commit has failed
 
-  void refuse(const FindingType& type, std::string reason) {
-    findings.add(type, Severity::problem, {}, std::move(reason));
+  void refuse(const FindingType& type, std::string message, std::string remedy = {}) {
+    findings.add(type, Severity::problem, {}, std::move(message), std::move(remedy));
   }
   Findings judged(const AcceptedCodes& accepted) const {
     return with_overrides(findings, refused::acceptable, accepted);
