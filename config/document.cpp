@@ -12,6 +12,7 @@
 #include <stdexcept>
 
 #include "config/file_limits.hpp"
+#include "config/pasted_text.hpp"
 #include "config/utf8.hpp"
 
 namespace config {
@@ -20,8 +21,10 @@ namespace {
 
 constexpr std::size_t yaml_documents_max = 10'000;
 constexpr std::size_t yaml_depth_max = 500;  // nodes are destroyed recursively
+constexpr const char* invisible_problem =
+    "a no-break space or another invisible character: retype it, or put a value that needs it in straight quotes";
 constexpr std::string_view syntax_hint =
-    "Indent with spaces, not tabs or no-break spaces, and remove Markdown fences. Put a value with signs such as "
+    "Indent with spaces, not tabs, and remove Markdown fences. Put a value with signs such as "
     "{ [ ? * @ \\ or a colon in straight single quotes, as in '${NAME}' or '[::]:9092'";
 
 // How large a part of a document is with its aliases expanded.
@@ -73,7 +76,7 @@ class Builder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     expect_closing_quote(mark);
-    if (tag == "?") expect_ordinary_spaces(mark, value);  // the tag of text without quotes
+    if (tag == "?") expect_nothing_pasted(mark, value);  // the tag of text without quotes
     auto node = make(YamlNode::Kind::text, mark, anchor);
     node->text = value;
     node->has_local_tag = tag.size() > 1 && tag.starts_with('!');
@@ -171,12 +174,12 @@ class Builder final : public YAML::EventHandler {
     throw Rejection(mark, "a quote that is never closed");
   }
 
-  // YAML takes a no-break space for text, so one that indents or separates leaves a valid file of another shape.
-  void expect_ordinary_spaces(const YAML::Mark& mark, std::string_view text) const {
-    const bool is_value = !open_.empty() && (open_.back().key || open_.back().node->kind == YamlNode::Kind::list);
-    if ((!is_value && text.starts_with("\u00a0")) || text.starts_with("-\u00a0") ||
-        text.find(":\u00a0") != std::string_view::npos)
-      throw Rejection(mark, "a no-break space: replace it with an ordinary space");
+  // YAML takes these for text, which leaves a valid file with another shape or value.
+  static void expect_nothing_pasted(const YAML::Mark& mark, std::string_view text) {
+    if (find_invisible(text) != std::string_view::npos) throw Rejection(mark, invisible_problem);
+    if (begins_with_typographic_quote(text))
+      throw Rejection(mark,
+                      "a typographic quote: write a straight one, or put a value that needs it in straight quotes");
   }
 
   std::string_view yaml_;
@@ -203,7 +206,9 @@ Documents parse_yaml(std::string_view text, const std::string& file_name, bool a
   // yaml-cpp puts another character in the place of one it cannot read, in passwords too, and takes some control
   // characters for the end of the file.
   if (const auto offset = std::min(find_invalid_utf8(yaml), yaml.find('\0')); offset != std::string::npos)
-    return {{}, {{place_of(yaml, offset, file_name), "text in UTF-16 or another encoding: save the file as UTF-8"}}};
+    return {{},
+            {{place_of(yaml, offset, file_name),
+              "text in UTF-16, ISO 8859-1 or another encoding: save the file as UTF-8"}}};
   const auto control = std::ranges::find_if(yaml, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n'; });
   if (const auto offset = static_cast<std::size_t>(control - yaml.begin()); offset < yaml.size())
     return {{}, {{place_of(yaml, offset, file_name), "a control character: remove it"}}};
@@ -225,7 +230,10 @@ Documents parse_yaml(std::string_view text, const std::string& file_name, bool a
   } catch (const YAML::Exception& error) {
     // After a colon yaml-cpp cites the file, and what it cites may be secret.
     const auto reason = error.msg.substr(0, error.msg.find(':'));
-    return {{}, {{builder.place(error.mark), fmt::format("YAML syntax: {}. {}", reason, syntax_hint)}}};
+    std::vector<Problem> problems{{builder.place(error.mark), fmt::format("YAML syntax: {}. {}", reason, syntax_hint)}};
+    if (const auto offset = find_invisible(yaml); offset != std::string::npos)
+      problems.push_back({place_of(yaml, offset, file_name), invisible_problem});
+    return {{}, std::move(problems)};
   }
   return {builder.roots(), {}};
 }

@@ -100,11 +100,6 @@ std::optional<Text> Reader::text(const YamlNode& node) {
   if (!expect(node, YamlNode::Kind::text)) return std::nullopt;
   if (node.has_local_tag)
     warn(node.place, "YAML leaves out a first word that begins with !: quote the value to keep it");
-  for (const std::string_view quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u201a", "\u00ab", "\u00bb"})
-    if (node.text.starts_with(quote))
-      warn(node.place, fmt::format("YAML keeps the typographic quote {} as a part of the value: write \" or '", quote));
-  if (node.text.starts_with("\u00a0") || node.text.ends_with("\u00a0"))
-    warn(node.place, "YAML keeps a no-break space as a part of the value: replace it with an ordinary space");
   Text text = {{}, node.text, false, node.place};
   bool good = true;
   const auto fail = [&](std::string message) {

@@ -37,34 +37,23 @@ TEST_CASE("the hint names tabs and Markdown fences") {
   CHECK_THAT(problems("```yaml\na: 1\n```\n").at(0), mentions("m.yaml:1:1:") && mentions("Markdown fences"));
 }
 
-TEST_CASE("a no-break space that indents or separates gets one error, although the file is valid YAML") {
-  for (const std::string line : {"\u00a0\u00a0b: 1", "  b:\u00a01", "  -\u00a0b"})
-    CHECK_THAT(problems("a:\n" + line + "\n").at(0), mentions("m.yaml:2:") && mentions(": a no-break space: replace"));
-  CHECK(problems(with_more("# a\u00a0comment:\u00a0x\n")) == Lines{});
-  CHECK(problems(with("cluster_id: A", "cluster_id: 'a:\u00a0b'")) == Lines{});
+TEST_CASE("an invisible character outside of quotes and comments is refused, although the file is valid YAML") {
+  const std::string sign = GENERATE("\u00a0", "\u202f", "\u200b", "\ufeff");
+  for (const auto& line :
+       {sign + sign + "b: 1", "  b:" + sign + "1", "  -" + sign + "b", "  b: secret" + sign + "# prod"})
+    CHECK_THAT(problems("a:\n" + line + "\n").at(0),
+               mentions("m.yaml:2:") && mentions(": a no-break space") && !mentions("secret"));
+  CHECK(problems(with_more("# a" + sign + "comment\n")) == Lines{});
+  CHECK(problems(with("cluster_id: A", "cluster_id: 'a:" + sign + "b'")) == Lines{});
 }
 
-TEST_CASE("a value in typographic quotes gets a warning that shows the character") {
-  const auto loaded =
-      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [\u201corders\u201d]}\n"));
-  CHECK(lines(loaded.problems) == Lines{});
-  CHECK(lines(loaded.warnings) ==
-        Lines{"m.yaml:11:60: YAML keeps the typographic quote \u201c as a part of the value: write \" or '"});
+TEST_CASE("a syntax error is followed by the place of the first invisible character") {
+  CHECK_THAT(problems("version:\u00a01\nlog:\n  level: warn\n").back(), mentions("m.yaml:1:9: a no-break space"));
 }
 
-TEST_CASE("a value that begins or ends with a no-break space gets a warning") {
-  const std::string topic = GENERATE("\u00a0orders", "orders\u00a0");
-  const auto loaded =
-      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [" + topic + "]}\n"));
-  CHECK(lines(loaded.warnings) ==
-        Lines{"m.yaml:11:60: YAML keeps a no-break space as a part of the value: replace it with an ordinary space"});
-}
-
-TEST_CASE("a list's second line may begin with a no-break space") {
-  const auto loaded =
-      load(with_more("mirrors:\n  - {name: m, source: {bootstrap_servers: [a:1]}, topics: [a,\n     \u00a0b]}\n"));
-  CHECK(lines(loaded.problems) == Lines{});
-  CHECK(loaded.warnings.size() == 1);
+TEST_CASE("a value that begins with a typographic quote needs straight ones") {
+  CHECK_THAT(problems(with("cluster_id: A", "cluster_id: \u2018A\u2019")).at(0), mentions(": a typographic quote"));
+  CHECK(problems(with("cluster_id: A", "cluster_id: '\u2018A\u2019'")) == Lines{});
 }
 
 TEST_CASE("a file is one document") {
@@ -87,7 +76,7 @@ TEST_CASE("columns count bytes, as compilers do") {
 }
 
 TEST_CASE("what is no UTF-8 text is an error at its place") {
-  const Lines expected = {"m.yaml:7:18: text in UTF-16 or another encoding: save the file as UTF-8"};
+  const Lines expected = {"m.yaml:7:18: text in UTF-16, ISO 8859-1 or another encoding: save the file as UTF-8"};
   for (const char* text : {"x\xff", "x\xe9y", "x\xc3", "x\xe2\x82", "x\xf0\x9f\x98", "x\xc0\x80", "x\xed\xa0\x80"}) {
     INFO(text);
     CHECK(problems(with("cluster_id: A", std::string("cluster_id: ") + text)) == expected);

@@ -76,6 +76,10 @@ void apply_client_files(config::Config& config, Judged& judged) {
     const auto* hint = cluster->client_file.starts_with('/') ? "" : ", relative to the working directory";
     for (const auto& problem : report.problems)
       judged.problems.push_back(fmt::format("{} ({}_file{})", problem, cluster->client_key, hint));
+    if (report.problems.empty()) continue;
+    // What is left of the settings would be judged as incomplete.
+    cluster->client.clear();
+    cluster->client_places.clear();
   }
   const auto& destination = config.destination;
   for (auto& merge : config.merges)

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <span>
 
+#include "config/pasted_text.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/auth/jaas_settings.hpp"
 #include "proxy/kafka/clusters/auth/registry_settings.hpp"
@@ -84,13 +85,12 @@ bool has_doubtful_backslash(std::string jaas) {
   return jaas.find('\\') != npos;
 }
 
-// Web pages and word processors leave these characters, and a key or password would silently include them.
 bool has_pasted_character(std::string_view line) {
-  constexpr std::string_view pasted[] = {"\u00a0",  "=\u201c", "=\u201d",  "=\u201e",
-                                         "=\u2018", "=\u2019", "= \u201c", "=\u00ab"};
   for (bool is_quoted = false; !line.empty(); line.remove_prefix(1)) {
     if (line[0] == '"') is_quoted = !is_quoted;
-    if (!is_quoted && has_prefix(line, pasted)) return true;
+    const bool opens_value =
+        line[0] == '=' && config::begins_with_typographic_quote(line.substr(line.starts_with("= ") ? 2 : 1));
+    if (!is_quoted && (opens_value || config::begins_invisibly(line))) return true;
   }
   return false;
 }
@@ -187,8 +187,8 @@ class Translation {
                             (has_pasted_character(key) && !property.value.empty() && key.find('#') == npos);
     if (may_matter && has_pasted_character(key + '=' + property.written))
       return fail(property.line,
-                  "this line has a no-break space or a typographic quote: replace it with an ordinary one. "
-                  "If it is part of a secret, read that through a config provider");
+                  "this setting has a typographic quote, or an invisible character such as a no-break space: retype "
+                  "it. If the character is part of a secret, read that through a config provider");
     if (key == "sasl.jaas.config" && uses_sasl() && !property.value.empty()) return translate_login(property);
     if (is_supported_property(key) || is_for_registry(key)) return translate_security(property);
     if (uses_msk_iam() && is_msk_class(property.value)) return;  // built in
