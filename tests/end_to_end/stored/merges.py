@@ -38,7 +38,7 @@ def a_merge_continues_at_a_commit_of_0_4(drill):
     continue_merge(drill, "0_4-merged", "mirrorpid-0_4-merged")
 
 
-@scenario("0_5", "0_10")
+@scenario("0_5", "0_6", "0_8", "0_10")
 def another_group_continues_at_the_position_after_the_joined_batches_of(drill, release):
     group = f"new-{release}"
     # A has another port than when it was stored, so it would count as a clone if the group had no commit at all.
@@ -47,8 +47,18 @@ def another_group_continues_at_the_position_after_the_joined_batches_of(drill, r
 
 
 @scenario()
-def a_group_stays_before_what_0_5_has_merged_until_it_is_moved(drill):
-    topic = group = "0_5-followed"
+def a_merge_continues_at_an_import_of_0_8_and_verify_leaves_the_earlier_records_alone(drill):
+    topic = "0_8-imported"
+    write(drill.a, topic, ["new"])
+    merge = Merge(drill.a, drill.b, topic, "--instance-group", f"mirrorpid-{topic}")
+    merge.once()
+    drill.assertEqual(values(drill.b, topic)[0], [*numbered("changed", 5), "new"])
+    drill.assertEqual(merge.verdicts("left_to_copier", "missing"), [(5, 0)])
+
+
+@scenario()
+def a_group_stays_before_what_0_8_has_merged_until_it_is_moved(drill):
+    topic = group = "0_8-followed"
     instances = f"mirrorpid-{topic}"
     continue_merge(drill, topic, instances)
     drill.assertRegex(admin.committed(drill.a, instances, topic, "metadata")[0], r" alone=5\b")

@@ -95,7 +95,7 @@ def seeding_of_0_2_continues_from_the_phase(drill, state):
     drill.call("verify")
 
 
-@scenario("0_2", "0_3", "0_4", "0_5", "0_10")
+@scenario("0_2", "0_3", "0_4", "0_5", "0_6", "0_8", "0_10")
 def a_mirror_continues_a_copy_of(drill, release):
     resume_with_acls(drill, f"{release}-copy")
     drill.assertNotIn("the lag is unknown", drill.call("failover", "--dry-run").text())  # the reports have it
@@ -107,11 +107,11 @@ def a_mirror_continues_a_copy_of(drill, release):
 
 
 @scenario()
-def a_standby_of_0_5_is_ready_without_the_topic_list_and_with_it(drill):
+def a_standby_of_0_6_is_ready_without_the_topic_list_and_with_it(drill):
     def misses_list(*options):
         return "topic list lacks it" in drill.call("failover", *options, "--format", "json").output()
 
-    resume(drill, "0_5-standby")
+    resume(drill, "0_6-standby")
     drill.call("status")
     drill.assertTrue(misses_list("--dry-run"))
     mirror = drill.start("mirror")
