@@ -455,17 +455,17 @@ TEST_CASE("a topic with both parts ignored goes on when registries are added") {
   CHECK(pair.site->requests == 0);
 }
 
-TEST_CASE("only a translated partition stores its position with version 2, and before its first batch") {
+TEST_CASE("a partition's stored position says whether it is translated, before its first batch") {
   Registries pair;
   const bool is_translated = GENERATE(true, false);
   if (!is_translated) pair.disconnect();
   pair.write(pair.site->add("orders-value", "order"));
   pair.start_merge();
   while (!pair.b.has_topic("orders") || pair.b.log_end(orders) == 0) pair.run_for(1ms);
-  std::set<std::int64_t> versions;
+  std::set<bool> stored;
   for (const auto& record : pair.b.read({proxy::positions_topic_name, 0}))
-    if (record.key->starts_with("orders:")) versions.insert(boost::json::parse(*record.value).at("version").as_int64());
-  CHECK(versions == std::set<std::int64_t>{is_translated ? 2 : 1});
+    if (record.key->starts_with("orders:")) stored.insert(record.value->find(" translated=1") != std::string::npos);
+  CHECK(stored == std::set<bool>{is_translated});
 }
 
 TEST_CASE("a translated partition sends nothing unless it can store its position") {
