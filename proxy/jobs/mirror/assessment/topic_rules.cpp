@@ -61,9 +61,7 @@ class TopicRules {
   void add(const Kind& kind, const std::string& message, Remedy remedy) { add(kind, message, facts_.remedy(remedy)); }
 
   // Topics are often promoted a few at a time, which says nothing against the rest. A switch moves all at once.
-  const Kind& unless_others_are_copies(const Kind& all, const Kind& some) const {
-    return has_copies_ && !facts_.request.config.is_of_switch() ? some : all;
-  }
+  bool are_others_copies() const { return has_copies_ && !facts_.request.config.is_of_switch(); }
 
   // The preflight prints a whole command for each topic, and the others one sentence for all.
   std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, Remedy otherwise) const {
@@ -88,12 +86,12 @@ class TopicRules {
       case Standing::promoted_deleted:
         return add(kinds::promoted_deleted, "it was promoted and then deleted", remedies::discard_promotion);
       case Standing::original:
-        return add(unless_others_are_copies(kinds::original, kinds::some_original),
+        return add(are_others_copies() ? kinds::some_original : kinds::original,
                    "the destination has the original, and the source its copy",
                    has_copies_ ? "Exclude it." : facts_.remedy(remedies::swap_clusters));
       case Standing::returning:
         if (is_live_after_move(topic_.source.record)) return add(kinds::unreversed, unreversed_reason, make_copy());
-        return add(unless_others_are_copies(kinds::original, kinds::left_out), returning_reason,
+        return add(are_others_copies() ? kinds::left_out : kinds::original, returning_reason,
                    is_a_copy(topic_.source.record) ? "Exclude it, or name it to restore it." : "Exclude it.");
       case Standing::hidden:
         return add(kinds::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
@@ -119,7 +117,7 @@ class TopicRules {
         if (facts_.uses_source() && is_listed_as_outgrown())
           add(kinds::outgrown, outgrown_reason,
               "Both clusters have had writes. Stop the producers at one of them, and run `mirrorpid verify`.");
-        return add(unless_others_are_copies(kinds::copied_back, kinds::some_copied_back),
+        return add(are_others_copies() ? kinds::some_copied_back : kinds::copied_back,
                    "it was promoted, and is mirrored in the other direction", remedies::swap_clusters);
       case Standing::promoted: return assess_promoted();
       case Standing::foreign_copy: return assess_foreign_copy();
@@ -186,7 +184,7 @@ class TopicRules {
       add(kinds::committed, "the topic is promoted, but its settings and ACLs may not be restored",
           remedies::finish_commit);
     else if (!is_outgrown())
-      add(unless_others_are_copies(kinds::promoted, kinds::some_promoted),
+      add(are_others_copies() ? kinds::some_promoted : kinds::promoted,
           fmt::format("it was promoted at {}, and nothing has been copied since",
                       past_time_text(record_->cutover.timestamp, facts_.timestamp)),
           reverse_remedy(facts_.destination, facts_.source, remedies::prepare_failback));
