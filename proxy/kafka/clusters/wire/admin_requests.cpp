@@ -5,10 +5,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 constexpr std::int32_t controller_timeout_ms = 25'000;
 constexpr std::int64_t dynamic_topic_config = 1;  // a ConfigSource

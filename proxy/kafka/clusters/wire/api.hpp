@@ -11,6 +11,10 @@
 // What the definitions of the individual APIs have in common.
 namespace proxy::kafka {
 
+using codec::MessageValue;
+using codec::Version;
+using codec::Writer;
+
 // A broker handles one request of a connection at a time, so requests that can be slow have their own connections.
 enum class Lane { metadata, offsets, groups, admin, deletes, produce, padding, markers, pipelined, runs };
 

@@ -6,10 +6,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 template <typename Item, typename Value>
 using GroupApi = Api<Lane::groups, std::string, Item, Value>;
 

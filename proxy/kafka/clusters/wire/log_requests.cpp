@@ -7,10 +7,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 constexpr std::int32_t consumer_replica_id = -1;
 constexpr std::int32_t debugging_replica_id = -2;  // to which the latest offset is the log end
 

@@ -6,10 +6,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 constexpr std::int8_t no = 0, yes = 1;
 
 std::set<Permission> permissions_in(const MessageValue& bits) {

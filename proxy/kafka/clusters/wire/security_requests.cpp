@@ -7,10 +7,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 void check(const MessageValue& fields) {
   if (code_of(fields) != Code::none) throw broker_error(code_of(fields), error_message_of(fields));
 }

@@ -4,10 +4,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 ProducerEpoch producer_in(const MessageValue& fields) {
   return {fields["ProducerId"].number, static_cast<std::int16_t>(fields["ProducerEpoch"].number)};
 }

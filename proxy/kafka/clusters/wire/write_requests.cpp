@@ -8,10 +8,6 @@
 namespace proxy::kafka {
 namespace {
 
-using codec::MessageValue;
-using codec::Version;
-using codec::Writer;
-
 constexpr std::int32_t replication_timeout_ms = 5000;
 constexpr std::int16_t acks_all = -1, acks_none = 0;
 
