@@ -102,7 +102,7 @@ struct FetchRequest {
 inline constexpr std::chrono::seconds idle_fetch_interval{4};
 
 // The limit that replication fetches are waiting for. `budget` is the memory that other merges hold.
-enum class FetchPressure { none, rate, memory, budget };
+enum class FetchPressure { none, rate, memory, budget, quota };
 
 struct AbortedTransaction {
   std::int64_t producer_id;

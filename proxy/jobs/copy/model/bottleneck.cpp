@@ -36,6 +36,8 @@ Bottleneck BottleneckMonitor::sample(const MirrorStatus& status, kafka::FetchPre
       partitions.add(Bottleneck::rate);
     else if (pressure == kafka::FetchPressure::budget)
       partitions.add(Bottleneck::memory);
+    else if (pressure == kafka::FetchPressure::quota)
+      partitions.add(Bottleneck::quota);
   }
   samples_.push_back({now, cpu_time, status.total.offsets + backlog, partitions.winner()});
   while (now - samples_.front().time > 6s) samples_.pop_front();

@@ -12,8 +12,9 @@ namespace proxy {
 using kafka::TopicPartition;
 
 // The limit that a mirror with a backlog has hit.
-enum class Bottleneck { none, link, rate, markers, destination, cpu, memory };
-inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu", "memory"};
+enum class Bottleneck { none, link, rate, markers, destination, cpu, memory, quota };
+inline constexpr const char* bottleneck_names[] = {"",    "link",   "rate", "markers", "destination",
+                                                   "cpu", "memory", "quota"};
 
 struct Copied {
   std::uint64_t records = 0;

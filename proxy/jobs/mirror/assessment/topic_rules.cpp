@@ -357,6 +357,9 @@ class TopicRules {
       findings_.add(report.is_stopped ? kinds::stopped : kinds::blocked, name, report.problem, report.remedy);
     else if (topic_.may_be_running && facts_.uses_source() && holes && holes->falls_behind && partition.lag() != 0)
       findings_.add(kinds::falling_behind, name, describe_excess(*holes), excess_remedy(*holes));
+    else if (is_behind && report.is_throttled)
+      add(kinds::lagging, "the copy did not catch up within 10 s, because a quota at the source throttles the mirror",
+          "Raise consumer_byte_rate or request_percentage for the mirror's user or client ID there.");
     else if (is_behind)
       add(kinds::lagging, "the copy did not catch up within 10 s",
           "Wait for the mirror. Its log and status page show what limits it.");

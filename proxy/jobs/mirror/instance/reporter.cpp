@@ -38,6 +38,7 @@ void Reporter::observe_partitions(bool renews) {
   const auto rereads =
       groups_.is_held() ? groups_.rereads(assignment_.copied()) : std::map<TopicPartition, std::int64_t>();
   const auto missing = groups_.missing_groups(), held = groups_.held_groups();
+  const bool is_throttled = clusters_.source.cluster().fetch_pressure() == kafka::FetchPressure::quota;
   auto next = partition_reports_.begin();
   assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
     if (next == partition_reports_.end() || next->first != partition) {
@@ -71,6 +72,7 @@ void Reporter::observe_partitions(bool renews) {
     known.held_groups = waiting == held.end() ? std::set<std::string>() : waiting->second;
     observe_transaction(partition, status, known);
     known.is_stuck = status.is_stuck;
+    known.is_throttled = is_throttled && status.lag() != 0;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
     const bool has_moved = known.source_end != report.known.source_end || status.copy != report.copy;

@@ -23,7 +23,8 @@ std::optional<LastKnown> read_report(const boost::json::value& json) {
                   .missing_groups = optional_field<Groups>(json, "missing_groups"),
                   .held_groups = optional_field<Groups>(json, "held_groups"),
                   .stable_at = std::max<std::int64_t>(optional_field<std::int64_t>(json, "stable_at"), 0),
-                  .awaited_offset = optional_field<std::int64_t>(json, "awaited_offset", -1)};
+                  .awaited_offset = optional_field<std::int64_t>(json, "awaited_offset", -1),
+                  .is_throttled = optional_field<bool>(json, "throttled")};
   if (const auto* holes = json.as_object().if_contains("holes"))
     known.holes = {field<double>(*holes, "source"), field<double>(*holes, "destination"),
                    field<bool>(*holes, "falls_behind"), field<bool>(*holes, "pipelining")};
@@ -60,6 +61,7 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   if (known.reread > 0) json["reread"] = known.reread;
   if (known.is_stopped) json["stopped"] = true;
   if (known.is_stuck) json["stuck"] = true;
+  if (known.is_throttled) json["throttled"] = true;
   if (!known.missing_groups.empty()) json["missing_groups"] = boost::json::value_from(known.missing_groups);
   if (!known.held_groups.empty()) json["held_groups"] = boost::json::value_from(known.held_groups);
   if (known.stable_at > 0) json["stable_at"] = known.stable_at;

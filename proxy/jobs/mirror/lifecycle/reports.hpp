@@ -19,6 +19,7 @@ struct LastKnown {
   std::set<std::string> held_groups = {};     // behind only because of a transaction of ordinary age
   std::int64_t stable_at = 0;                 // as in PartitionStatus, while a transaction is open
   std::int64_t awaited_offset = -1;           // the first one of the open transaction, if the copy has reached it
+  bool is_throttled = false;                  // it lags, and a quota at the source drops Fetch responses
 
   bool operator==(const LastKnown&) const = default;
 };

@@ -48,6 +48,11 @@ void FetchBudget::count_response(std::size_t bytes) {
   charge(bytes);
 }
 
+void FetchBudget::note_throttled(Scheduler::Duration pause) {
+  constexpr std::chrono::seconds window{11};  // over which a broker averages a quota by default
+  throttled_until_ = std::max(throttled_until_, scheduler_.now() + pause + window);
+}
+
 void FetchBudget::charge(std::size_t bytes) {
   if (rate_max_ == 0) return;
   // The round trip counts towards the pause.
@@ -115,6 +120,7 @@ void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, st
 }
 
 FetchPressure FetchBudget::pressure() const {
+  if (scheduler_.now() < throttled_until_) return FetchPressure::quota;
   // A limit that binds leaves no credit, apart from the round trip in progress.
   if (scheduler_.now() < next_fetch_ + std::chrono::milliseconds(50)) return FetchPressure::rate;
   if (shared_.account != nullptr && shared_.account->is_waiting())

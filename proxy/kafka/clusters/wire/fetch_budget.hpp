@@ -33,6 +33,8 @@ class FetchBudget {
   // Lowers the size of a response so that two fit the client's share, and that it crosses a link of this speed soon.
   std::size_t fit_to_share(std::size_t size, std::size_t bytes_per_second) const;
   void count_response(std::size_t bytes);
+  // A broker has dropped a response for its quota, and pauses that connection.
+  void note_throttled(Scheduler::Duration pause);
   // Waits until the rate limit allows a bulk lookup, and lowers its size to about a second's bytes. Those count at
   // once, so that many partitions do not start together. settle_bulk() then replaces them with what has arrived.
   Async<> admit_bulk(FetchRequest& request);
@@ -58,6 +60,7 @@ class FetchBudget {
   std::uint64_t rate_max_;
   SharedMemory shared_;
   Scheduler::Time next_fetch_;
+  Scheduler::Time throttled_until_ = Scheduler::Time::min();
   Semaphore bulk_turns_{scheduler_, 1};
   Signal bulk_settled_;
   std::int64_t bulk_share_ = 0;  // bytes that bulk lookups may read without a turn, because the copy has read as many

@@ -54,6 +54,7 @@ Async<> FetchSession::exchange() {
   const auto response = co_await pending;
   budget_.count_response(response->bytes.size());
   const auto& fields = response->fields;
+  quota_.note_response(fields, message.size_max);
   if (code_of(fields) != Code::none) {
     if (epoch_ == 0) throw broker_error(code_of(fields));
     is_valid_ = false;  // the broker has evicted the session
@@ -83,7 +84,7 @@ FetchMessage FetchSession::next_message(codec::Version version) {
   // name relies on frequent responses to notice that a topic is deleted.
   const auto idle_for = channel_.scheduler().now() - busy_at_;
   const auto wait_ms = idle_for < 2s ? 100 : version < first_fetch_by_id ? 250 : idle_for < 10s ? 500 : 2000;
-  FetchMessage message{wait_ms, 1 << 20, id_, epoch_};
+  FetchMessage message{wait_ms, quota_.fit(1 << 20), id_, epoch_};
   for (auto* slot : changed_) {
     const auto& known = slot->at_broker;
     if (slot->promise && slot->promise->is_abandoned()) slot->promise.reset();

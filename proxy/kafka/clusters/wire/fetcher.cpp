@@ -35,14 +35,20 @@ Async<> Fetcher::send_queued() {
   }
 }
 
+// A backlog waits for as long as the quota lasts, but somebody waits for the result of a lookup.
+void Fetcher::require_patience(Scheduler::Time since) const {
+  if (mode_ != FetchMode::backlog && paused_until_ > since + 20s) throw quota_.refusal();
+}
+
 Async<> Fetcher::exchange() {
+  require_patience(channel_.scheduler().now());
   // Before Kafka 3.8 the wait is also the timeout of a read from tiered storage.
   FetchMessage message{mode_ == FetchMode::alone ? 2000 : 500, 8 << 20};
   message.is_read_committed = mode_ != FetchMode::uncommitted;
   Semaphore::Permit memory;
   if (mode_ == FetchMode::backlog) {
     co_await channel_.ready(fetch_call);  // an unreachable or throttling broker holds no memory
-    message.size_max = budget_.response_size_max(queue_.size());
+    message.size_max = quota_.fit(budget_.response_size_max(queue_.size()));
     memory = co_await budget_.admit(message.size_max);
   }
   const auto newest = co_await channel_.ready(fetch_call);
@@ -54,6 +60,7 @@ Async<> Fetcher::exchange() {
   // A merge reads a whole run back with one request, and has reserved the memory for it.
   if (mode_ == FetchMode::uncommitted)
     message.size_max = std::max(message.size_max, static_cast<std::size_t>(in_flight_.front().item.request.size_max));
+  message.size_max = quota_.fit(message.size_max);
   for (const auto& entry : in_flight_) message.items.push_back(&entry.item);
   const auto& call = choose_call();
   const BrokerConnection::WriteBody write = std::bind_front(&FetchMessage::write, &message);
@@ -64,6 +71,13 @@ Async<> Fetcher::exchange() {
   auto pending =
       channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
   const auto response = co_await pending;
+  if (quota_.note_response(response->fields, expected)) {
+    const auto now = channel_.scheduler().now();
+    paused_until_ = now + throttle_time_of(response->fields);
+    dropped_since_ = dropped_since_.value_or(now);
+    co_return require_patience(*dropped_since_);
+  }
+  dropped_since_.reset();
   const auto seconds = static_cast<std::size_t>((channel_.scheduler().now() - sent_at) / 1s);
   link_speed_ = seconds > 0 ? response->bytes.size() / seconds : INT32_MAX;
   if (mode_ == FetchMode::backlog) budget_.count_response(response->bytes.size());
@@ -111,7 +125,6 @@ const Call& Fetcher::choose_call() const {
 void Fetcher::complete(BrokerConnection::Response& response, codec::Version version, std::size_t size_max) {
   if (code_of(response.fields) != Code::none) throw broker_error(code_of(response.fields));
   const auto partitions = fetched_partitions(response.fields);
-  if (partitions.empty() && response.fields["ThrottleTimeMs"].number > 0) return;
   const bool was_full = response.bytes.size() > size_max / 2;
   Entries again;
   for (auto& entry : in_flight_) {

@@ -4,6 +4,7 @@
 #include "proxy/kafka/clusters/wire/channel.hpp"
 #include "proxy/kafka/clusters/wire/fetch_api.hpp"
 #include "proxy/kafka/clusters/wire/fetch_budget.hpp"
+#include "proxy/kafka/clusters/wire/read_quota.hpp"
 
 namespace proxy::kafka {
 
@@ -13,8 +14,8 @@ namespace proxy::kafka {
 // lags stays queued and moves towards the front, so every partition has its turn.
 class Fetcher {
  public:
-  Fetcher(Endpoint endpoint, ClientOptions options, FetchMode mode, FetchBudget& budget)
-      : channel_(std::move(endpoint), std::move(options)), mode_(mode), budget_(budget) {}
+  Fetcher(Endpoint endpoint, ClientOptions options, FetchMode mode, FetchBudget& budget, ReadQuota& quota)
+      : channel_(std::move(endpoint), std::move(options)), mode_(mode), budget_(budget), quota_(quota) {}
 
   Async<Fetched> submit(FetchItem item);
 
@@ -27,6 +28,7 @@ class Fetcher {
 
   Async<> send_queued();
   Async<> exchange();
+  void require_patience(Scheduler::Time since) const;
   bool is_admissible(const Entry& entry) const;
   void take_entries();
   std::vector<Semaphore::Permit> share_out(std::size_t response_size);
@@ -36,8 +38,11 @@ class Fetcher {
   Channel channel_;
   FetchMode mode_;
   FetchBudget& budget_;
-  bool redirects_to_followers_ = false;  // the broker has named a preferred read replica
-  std::size_t link_speed_ = INT32_MAX;   // bytes per second, of the last response if that was slow
+  ReadQuota& quota_;
+  std::optional<Scheduler::Time> dropped_since_;  // the quota has let no response pass since then
+  Scheduler::Time paused_until_;                  // by that quota
+  bool redirects_to_followers_ = false;           // the broker has named a preferred read replica
+  std::size_t link_speed_ = INT32_MAX;            // bytes per second, of the last response if that was slow
   Entries queue_, in_flight_;
   Async<> sender_;
 };

@@ -17,7 +17,8 @@ class WireBroker final : public Broker {
       : endpoint_(std::move(endpoint)),
         access_(access),
         budget_(budget),
-        session_(endpoint_, access.options(read_timeout), budget, linger) {}
+        quota_(endpoint_.loop, to_string(endpoint_.address), budget),
+        session_(endpoint_, access.options(read_timeout), budget, quota_, linger) {}
 
   Async<Features> features() override;
   Async<FeatureLevels> feature_levels() override;
@@ -125,7 +126,7 @@ class WireBroker final : public Broker {
     const auto mode = item.request.mode;
     if (mode == FetchMode::tail) return session_.submit(std::move(item));
     auto& slot = fetchers_[mode];
-    if (!slot) slot = std::make_unique<Fetcher>(endpoint_, access_.options(read_timeout), mode, budget_);
+    if (!slot) slot = std::make_unique<Fetcher>(endpoint_, access_.options(read_timeout), mode, budget_, quota_);
     return slot->submit(std::move(item));
   }
 
@@ -145,6 +146,7 @@ class WireBroker final : public Broker {
   Endpoint endpoint_;
   const Access& access_;
   FetchBudget& budget_;
+  ReadQuota quota_;
   std::map<std::pair<Lane, std::size_t>, std::unique_ptr<Channel>> channels_;
   std::map<std::pair<const RequestQueue::Rules*, std::size_t>, RequestQueue> queues_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
