@@ -18,7 +18,8 @@ constexpr double padding_per_second = 10e6, seeded_holes_per_second = 2e6;
 constexpr double batch_header_size = 61, marker_size = 78, null_record_size = 12, compressed_null_record_size = 1.5;
 
 // The limits of WritePlan, DestinationWriter and SourceReader.
-constexpr double small_batch = 16 << 10, merged_batch = 128 << 10, inline_hole_max = 1000;
+constexpr double small_batch = 64 << 10, small_compressed_batch = 16 << 10, merged_batch = 128 << 10,
+                 inline_hole_max = 1000;
 constexpr double batches_in_flight = 5, fetch_size_max = 48 << 20, backfilled_runs_per_write = 256;
 
 // Kafka's defaults for segment.bytes, log.retention.check.interval.ms and file.delete.delay.ms.
@@ -26,7 +27,7 @@ constexpr double segment_size = 1 << 30, retention_check_seconds = 300, delete_d
 
 // Small batches are merged, and each run of markers ends a batch.
 double written_batches(const PartitionWork& work) {
-  const bool is_merged = work.bytes < work.batches * small_batch;
+  const bool is_merged = work.bytes < work.batches * (work.is_compressed ? small_compressed_batch : small_batch);
   const auto batches = is_merged ? std::max(1.0, work.bytes / merged_batch) : work.batches;
   return std::max(batches, work.marker_runs);
 }

@@ -14,12 +14,12 @@ namespace {
 using codec::Compression;
 using codec::RecordBatchHeader;
 
-constexpr std::size_t small_batch = 16 << 10;
+// Brokers pay for each append, and so do their followers. Joining uncompressed batches costs only a copy.
+constexpr std::size_t small_compressed_batch = 16 << 10, small_batch = 64 << 10;
 // Recompression pays only when a partition lags, which this many batches in one response indicate.
 constexpr std::size_t lagging_batch_count = 32;
-// A partition with such slices streams as fast as its five batches in flight allow. Uncompressed ones are then joined
-// even if they are not small, which costs only a copy.
-constexpr std::size_t bulk_slice_size = 4 << 20, small_bulk_batch = 256 << 10;
+// A partition with such slices has a backlog, so larger uncompressed batches are joined too.
+constexpr std::size_t bulk_slice_size = 512 << 10, small_bulk_batch = 256 << 10;
 constexpr std::size_t null_record_size_max = 18;  // bytes
 // A longer hole gets batches of its own, which can be compressed whatever codec the topic's consumers support.
 constexpr std::int64_t inline_hole_max = 1000;
@@ -84,8 +84,8 @@ std::optional<Write> WritePlan::next() {
 
 bool WritePlan::is_small(std::size_t index) const {
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
-  return batches_[index].size() <
-         (is_bulk_ && head.compression() == Compression::none ? small_bulk_batch : small_batch);
+  const auto plain_size = is_bulk_ ? small_bulk_batch : small_batch;
+  return batches_[index].size() < (head.compression() == Compression::none ? plain_size : small_compressed_batch);
 }
 
 // Whether the batch at `index` can join the one before it.
