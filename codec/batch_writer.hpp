@@ -35,6 +35,7 @@ class BatchWriter {
   std::int32_t count() const { return count_; }
   std::size_t size() const { return records_.size(); }  // bytes of records before compression
   std::size_t compressed_size() const { return records_.output_size(); }
+  std::size_t compressed_size_max() const { return records_.output_size_max(); }  // once it is finished
 
   // Returns a batch of magic 2 as a producer sends it, and leaves the writer empty. Brokers require at least one
   // record. The constructor's compression applies, not that of `options`.

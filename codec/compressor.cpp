@@ -198,6 +198,13 @@ void Compressor::append_blocks(View bytes) {
   }
 }
 
+// Besides the open block, libzstd holds back input up to its own block size, and zlib less than that.
+std::size_t Compressor::output_size_max() const {
+  if (compression_ == Compression::none) return size_;
+  const bool holds_back = compression_ == Compression::zstd || compression_ == Compression::gzip;
+  return output_.size() + (block_ ? block_size - room_.size() : 0) + (holds_back ? ZSTD_BLOCKSIZE_MAX : 0);
+}
+
 Output Compressor::finish() {
   if (compression_ == Compression::none)
     close_room();

@@ -43,6 +43,8 @@ class Compressor {
   Compression compression() const { return compression_; }
   std::size_t size() const { return size_; }  // bytes appended
   std::size_t output_size() const { return output_.size(); }
+  // What finish() would return at most, apart from a few bytes for each block.
+  std::size_t output_size_max() const;
 
  private:
   void fill(std::span<const std::byte> bytes) {

@@ -50,7 +50,6 @@ void emit_cluster(YAML::Emitter& out, const std::string& alias, const Connection
 void emit_merge_keys(YAML::Emitter& out, const ConvertedJob& job, const Choices& choices) {
   emit_text(out, "source_id", job.name);
   if (!job.selection.prefix.empty()) emit_text(out, "into", job.selection.prefix + "{topic}");
-  out << "batches" << "join";
   if (job.alters_all_topics) out << "alter_topics" << "all";
   if (job.starts_at_latest) out << "start" << "latest";
   if (const auto choice = choices.earlier_copies)

@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "config/types/copy.hpp"
@@ -11,7 +12,7 @@ namespace config {
 // What a merge does with the batches that were merged into its source. `automatic` leaves out those of its destination.
 enum class Chained { automatic, copy, skip };
 
-// Whether a merge sends small batches as they are, with their producers' IDs, or joins their records.
+// Whether a merge sends each batch as it is, with its producer's ID, or joins those that are too small for a request.
 enum class Batches { keep, join };
 
 // Whether the destination may have a source's records from before the merge. `resume` is written "continue".
@@ -22,11 +23,13 @@ enum class AlterTopics { created, all };
 
 // A copy with mapped producer IDs, into topics that have other writers.
 struct Merge final : Copy {
+  Merge() { pipelining = false; }  // brokers check no sequence of a mapped ID, so they cannot keep a run in order
+
   std::string into = {};                        // see topic_template.hpp; empty: each topic keeps its name
   std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
   std::vector<std::string> groups = {};         // that follow it, as regular expressions; none: no group does
   Chained chained = Chained::automatic;
-  Batches batches = Batches::keep;
+  Batches batches = Batches::join;
   std::chrono::milliseconds linger{20};  // between two fetches from a broker, once the merge has caught up
   AlterTopics alter_topics = AlterTopics::created;
   std::string origin_header = {};            // the name of a header that records get; empty: none
@@ -35,6 +38,7 @@ struct Merge final : Copy {
   std::string source_id = {};  // replaces the source's cluster id in all that a merge stores; empty: nothing does
 
   EarlierCopies earlier_copies = EarlierCopies::ask;
+  std::set<std::string> accepted = {};  // the codes of findings that do not stop it
   // What else the file names. Those are different sources, so their equal records are no copies.
   std::vector<std::string> other_merges = {}, other_source_ids = {};
 

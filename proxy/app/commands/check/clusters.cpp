@@ -10,7 +10,7 @@
 #include "proxy/app/commands/switch.hpp"
 #include "proxy/app/commands/trial.hpp"
 #include "proxy/jobs/merge/inspect/check/group_checks.hpp"
-#include "proxy/jobs/merge/inspect/check/registry_checks.hpp"
+#include "proxy/jobs/merge/inspect/check/shared_topics.hpp"
 #include "proxy/jobs/merge/model/identity.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
 #include "proxy/relay/logins/login_tests.hpp"
@@ -125,7 +125,7 @@ void connect_merges(const config::Config& config, CheckDepth depth, CheckReport&
     auto checked = connect_merge(config, merge, depth);
     for (const auto& earlier : all.merges) {
       preflight::check_distinct_sources(earlier.report.reach, checked.report);
-      preflight::check_shared_registry(earlier.report.reach, checked.report);
+      preflight::check_exclusives(earlier.report.reach, checked.report);
       preflight::check_shared_topics(earlier.report.reach, checked.report);
     }
     all.add(checked.report, CheckedPart::of(merge));

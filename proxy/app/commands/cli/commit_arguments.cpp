@@ -24,7 +24,7 @@ std::vector<Option> with_commit_options(std::vector<Option> own) {
                          {"--exclude", "PATTERN,...", "Topics to leave out"},
                          {"--instance-group", "NAME", "The --group that was given to `merge`"}});
   std::ranges::copy_if(merge_selection_options(), std::back_inserter(own),
-                       [](const Option& one) { return one.names != "--merge"; });
+                       [](const Option& one) { return one.names != "--merge" && one.names != "--accept"; });
   own.push_back(log_level_option());
   own.push_back(format_option());
   return own;
@@ -39,6 +39,7 @@ void read_commit_options(Arguments arguments, CommitCommand& command, std::chron
     return config::parse_duration(text, std::chrono::seconds(1), std::chrono::days(7));
   });
   arguments.options.try_emplace("--merged");
+  arguments.options.erase("--accept");  // its codes are the command's, and not the merge's
   for (auto& job : verdict::list_jobs(arguments, read_configuration(arguments)))
     command.merges.push_back(std::get<MergeCommand>(std::move(job)));
 }

@@ -18,6 +18,7 @@ constexpr std::array settings_of_merges{"--into",
                                         "--source-id",
                                         "--earlier-copies",
                                         "--alter-topics",
+                                        "--accept",
                                         "--source-registry",
                                         "--destination-registry",
                                         "--translate-schemas",
@@ -60,6 +61,11 @@ MergeCommand merge_of_flags(const Arguments& arguments) {
   arguments.read("--origin-header", merge.origin_header, config::parse_header_name);
   arguments.read("--earlier-copies", merge.earlier_copies, config::parse_earlier_copies);
   if (const auto conflict = start_conflict(merge); !conflict.empty()) throw UsageError("--earlier-copies " + conflict);
+  for (const auto& value : arguments.values("--accept")) {
+    const auto codes = config::parse_accepted_codes(value);
+    if (!codes.value) throw UsageError(fmt::format("--accept '{}' {}", value, codes.problem));
+    merge.accepted.insert(codes.value->begin(), codes.value->end());
+  }
   read_schema_options(arguments, command);
   return command;
 }
@@ -99,6 +105,7 @@ std::vector<Option> merge_selection_options() {
       {"--source-id", "ID", "As given to `merge`"},
       {"--earlier-copies", "ask|continue|none", "As given to `merge`"},
       {"--alter-topics", "created|all", "As given to `merge`"},
+      {"--accept", "CODE,...", "As given to `merge`"},
       {"--batches", "keep|join", "As given to `merge`"},
       {"--linger", "DURATION", "As given to `merge`"},
       {"--origin-header", "NAME", "As given to `merge`"}};

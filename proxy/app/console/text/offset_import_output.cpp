@@ -62,8 +62,8 @@ std::string positions_text(const std::vector<ImportPlan>& plans, const ImportReq
   }
   if (!text.empty())
     text +=
-        "The copier must have stopped cleanly. If it still runs, or was killed and has not caught up since, its "
-        "last records are duplicated.\n";
+        "The copier must have stopped. If it still runs, records are duplicated. If it was killed, partitions wait "
+        "where the merge finds copies behind these offsets.\n";
   return text;
 }
 

@@ -30,6 +30,8 @@ Async<> Checkpointer::run() {
       if (state_.clusters.context().lease()) co_await store_position();
       co_await look_for_late_batches();
       if (state_.route.from.partition == 0) co_await steps_.update();
+    } catch (const FindingError&) {
+      state_.is_announced = false;  // so the sender meets the refusal too, and waits
     } catch (const std::runtime_error& error) {
       log::debug("the position is not stored at the destination", {{"reason", error.what()}});
     }
@@ -42,11 +44,9 @@ Async<> Checkpointer::await_commits() {
     state_.require_permission_to_write();
     if (!state_.is_announced && state_.writer.may_send()) {
       co_await store_position();
-      if (const auto& refusal = state_.clusters.positions.refusal(); state_.details.translation && !refusal.empty())
-        throw BlockedError(fmt::format("a partition with translated schema ids must store its position in {}: {}",
-                                       positions_topic_name, refusal));
       // For a departure that was stored meanwhile: see stop_former_source().
       co_await state_.clusters.positions.refresh();
+      state_.clusters.positions.require_readable();
       state_.require_permission_to_write();
       state_.is_announced = co_await is_open_at_group(state_.route, state_.current_details());
     }

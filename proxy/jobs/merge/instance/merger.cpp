@@ -5,10 +5,13 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/reading/kafka_log.hpp"
 
 namespace proxy {
 
 using namespace std::chrono_literals;
+
+constexpr const char* new_doubt = "records may have been stored twice during this run. `mirrorpid verify` finds them";
 
 Merger::Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper,
                const DestinationTables& tables)
@@ -102,7 +105,7 @@ Async<> Merger::close() {
   unacknowledged_ = co_await closing;
 }
 
-Async<bool> Merger::finish(MirrorOutcome) {
+Async<bool> Merger::finish(MirrorOutcome outcome) {
   auto uncommitted = status("").partitions;
   // The next run would choose another start, unless that is the earliest offset.
   const bool has_fixed_start = clusters_.config.start.kind == config::Start::Kind::earliest;
@@ -139,7 +142,10 @@ Async<bool> Merger::finish(MirrorOutcome) {
   if (!uncommitted.empty())
     log::error("the last positions are not committed, so the next run has to look for the last records: " + reason,
                {{"partitions", std::to_string(uncommitted.size())}});
-  co_return uncommitted.empty() && unacknowledged_ == 0;
+  // The last look for late requests comes after the end of `--once`.
+  const bool is_in_doubt = outcome != MirrorOutcome::failed && first_topics_ && status("").total.doubts > 0;
+  if (is_in_doubt) log::error(new_doubt);
+  co_return uncommitted.empty() && unacknowledged_ == 0 && !is_in_doubt;
 }
 
 // ---- `--once`
@@ -155,7 +161,11 @@ Async<MirrorOutcome> Merger::copy_once() {
   for (const auto& [partition, slot] : slots_)
     for (const auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
       if (is_loss(finding)) log::error(of_topic(finding, partition).text(), {{"code", finding.type->code}});
-  if (has_failed) throw FatalError("not everything is copied: the lines above say why");
+  if (has_failed)
+    throw FatalError(result.failed > 0 || !first_topics_->is_complete
+                         ? "not everything is copied: the lines above say why"
+                         : "the merge has a problem: the lines above say why");
+  if (status("").total.doubts > 0) throw FatalError(new_doubt);
   co_return result.outcome();
 }
 
@@ -172,6 +182,25 @@ std::optional<PartitionStatus> Merger::owned(const TopicPartition& partition) co
   const auto slot = slots_.find(partition);
   if (slot == slots_.end()) return std::nullopt;
   return slot->second.merger ? slot->second.merger->status() : PartitionStatus();
+}
+
+// How far another instance's commit is true. Its owner may not have noticed yet that the destination has lost records.
+Async<std::int64_t> Merger::confirm_commit(const MergeRoute& route, std::int64_t position, CommitDetails details) {
+  if (const auto lost = source_deletion(route, details.loss)) throw FatalError(lost->explanation());
+  if (details.doubts > first_doubts_.at(route.from)) throw FatalError(new_doubt);
+  if (details.marks.empty()) co_return position;
+  KafkaLog<> log(clusters_.destination, {route.to.topic, details.partition});
+  const auto leader = co_await log.leader(kafka::Freshness::refreshed);
+  const LogView destination{clusters_.scheduler, log, leader, false, "destination"};
+  const auto kept = co_await last_kept_mark(destination, details.marks);
+  if (kept != details.marks.all().size() - 1) co_return -1;
+  co_await clusters_.positions.refresh();
+  if (const auto stored = clusters_.positions.find(route.key());
+      stored && stored->source_topic_id() == route.settings.source_id)
+    for (const auto& dated : stored->findings)
+      if (dated.until > clusters_.scheduler.timestamp() && fails_once(dated.finding))
+        throw FatalError(dated.finding.explanation());
+  co_return position;
 }
 
 // Another instance's partition counts by its commit.
@@ -191,13 +220,14 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
     const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
     const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
     if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+    first_doubts_.try_emplace(partition, commit && commit->details ? commit->details->doubts : 0);
     if (position >= target && commit->details) {
       // If the owner was killed, nobody watches for its late requests until the group has noticed that.
       if (!commit->details->watches.empty() &&
           clusters_.scheduler.now() < began_at_ + 2 * clusters_.config.session_timeout)
         co_return -1;
       const MergeRoute route{clusters_, partition, clusters_.destination_of(partition), *settings};
-      if (const auto lost = source_deletion(route, commit->details->loss)) throw FatalError(lost->explanation());
+      co_return co_await confirm_commit(route, position, *commit->details);
     }
     co_return position;
   } catch (const kafka::Error& error) {

@@ -49,6 +49,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   bool is_preparing() const override { return !first_starts_.progress().empty(); }
   std::optional<PartitionStatus> owned(const TopicPartition& partition) const override;
   Async<std::optional<std::int64_t>> position_of(TopicPartition partition, std::int64_t target) override;
+  Async<std::int64_t> confirm_commit(const MergeRoute& route, std::int64_t position, CommitDetails details);
 
   MergeClusters clusters_;
   const Scheduler::Time began_at_ = clusters_.scheduler.now();
@@ -58,6 +59,8 @@ class Merger final : public Instance, private CatchUp::Subject {
   Copied retired_;                        // by the mergers that are gone
   std::size_t unacknowledged_ = 0;        // partitions with a batch in doubt, after close()
   std::optional<FirstTopics> first_topics_;
+  std::map<TopicPartition, std::uint64_t>
+      first_doubts_;                             // of other instances' partitions, when `--once` first saw them
   std::optional<following::Follower> follower_;  // only with `groups`
   Async<> topic_task_;
 };

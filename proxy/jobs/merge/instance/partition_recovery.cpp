@@ -116,31 +116,29 @@ Async<> PartitionRecovery::check_destination(LogView destination) {
     }
   }
   const auto end = co_await log_end_offset(destination);
-  const auto permissions = co_await state_.clusters.destination.topic_permissions(state_.route.to.topic);
   state_.unconfirmed.reset();  // only now, so that a failed request does not end the check
-  const bool can_search = !permissions.lacks(kafka::Permission::read);
-  if ((!kept && marks.oldest().position > 0) || !can_search) state_.findings.add(unrepaired_truncation(state_.route));
+  if (!kept && marks.oldest().position > 0) state_.findings.add(unrepaired_truncation(state_.route));
   ++state_.details.serial;
   state_.late_batches.clear();
   const auto position = state_.progress.status().position;
-  if (!can_search)
-    marks = Marks::starting_at({position, end});
-  else if (kept)
+  if (kept)
     marks.go_back_to(*kept);
   else
     marks = Marks::starting_at({marks.oldest().position, std::min(marks.oldest().offset, end)});
   const auto mark = marks.newest();
   state_.details.offset = mark.offset;
-  if (!can_search) co_return;
   rewound_from_ = rewound_from_.value_or(position);
   state_.progress.rewound(mark.position);
-  if (precedes_move(state_.route, mark) || mark.position < state_.details.id_changed_at)
+  if (const bool has_moved = precedes_move(state_.route, mark);
+      has_moved || mark.position < state_.details.id_changed_at)
     state_.note_doubt(
-        "the destination has lost records soon after a move, and the earlier ones have other producer IDs");
+        fmt::format("the destination has lost records soon after {}, and the earlier ones have other producer IDs",
+                    has_moved ? "a move" : "a change of the source's ID"));
   state_.writer.set_uncertain(true);
 }
 
 Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
+  co_await state_.request_destination_end(logs.destination);  // for its round trip
   Recognition recognition(state_.route, logs, *state_.batches, {state_.progress.status().position, source_end},
                           {state_.details.offset, INT64_MAX}, Evidence::ids);
   std::uint64_t records = 0;

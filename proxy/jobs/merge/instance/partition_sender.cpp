@@ -5,6 +5,7 @@
 #include "codec/frame.hpp"
 #include "proxy/jobs/copy/model/invariant.hpp"
 #include "proxy/jobs/merge/sending/refusals.hpp"
+#include "proxy/jobs/merge/topics/shared_topic.hpp"
 
 namespace proxy {
 namespace {
@@ -24,6 +25,21 @@ std::optional<Finding> slowness(const MergeClusters& clusters, const FindingType
         fmt::format("Raise producer_byte_rate, consumer_byte_rate or request_percentage for the merge's user or client "
                     "id there. Small batches need fewer requests if {} is join",
                     clusters.setting("batches"))};
+  if (cause == &merge_found::throttled_at_source)
+    return Finding{cause,
+                   Severity::warning,
+                   {},
+                   "it is behind, because a quota at the source throttles it",
+                   "Raise consumer_byte_rate or request_percentage for the merge's user or client id there"};
+  if (clusters.config.batches == config::Batches::join)
+    return Finding{cause,
+                   Severity::warning,
+                   {},
+                   "it is behind, because batches that were merged into the source cannot be joined, and each takes a "
+                   "request at the destination",
+                   fmt::format("Raise `linger` of the first merge, or set {} to on, with which a failure can duplicate "
+                               "records",
+                               clusters.setting("pipelining"))};
   return Finding{cause,
                  Severity::warning,
                  {},
@@ -49,9 +65,12 @@ std::optional<Finding> future_timestamp(const MergeRoute& route, std::span<const
   return std::nullopt;
 }
 
-std::size_t count_joinable(std::span<const Write> run) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      run, [](const Write& write) { return can_be_joined(codec::load<codec::RecordBatchHeader>(write.batch)); }));
+std::size_t count_unjoined(const MergeClusters& clusters, std::span<const Write> run) {
+  return static_cast<std::size_t>(std::ranges::count_if(run, [&](const Write& write) {
+    const auto header = codec::load<codec::RecordBatchHeader>(write.batch);
+    if (clusters.config.batches == config::Batches::keep) return is_small(header);
+    return !clusters.may_pipeline && is_chained(header);
+  }));
 }
 
 }  // namespace
@@ -84,9 +103,16 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
     }
     state_.details.withheld += state_.batches->take_withheld(state_.progress.status().position);
     if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
-    if (lag.cause() != state_.findings.condition())
-      state_.findings.set_condition(slowness(state_.clusters, lag.cause()));
+    note_slowness(lag);
   }
+}
+
+void PartitionSender::note_slowness(const LagCause& lag) {
+  const auto& status = state_.progress.status();
+  const bool is_throttled = status.position < status.source_stable &&
+                            state_.clusters.source.cluster().fetch_pressure() == kafka::FetchPressure::quota;
+  const auto* cause = is_throttled ? &merge_found::throttled_at_source : lag.cause();
+  if (cause != state_.findings.condition()) state_.findings.set_condition(slowness(state_.clusters, cause));
 }
 
 // Returns whether it has taken a slice that reaches the end of the source's log.
@@ -101,9 +127,11 @@ bool PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
                                 {},
                                 "the source may have removed tombstones before they were merged",
                                 remedy});
-  queue.add(*slice, slice->last_batch.empty()
-                        ? source.leader.epoch
-                        : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
+  if (!state_.clusters.translator) schema_ids_.inspect(slice->fetched.records);
+  const auto epoch = slice->last_batch.empty()
+                         ? source.leader.epoch
+                         : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value();
+  queue.add(*slice, epoch, state_.writer.pace());
   return slice->to >= slice->fetched.last_stable_offset;
 }
 
@@ -114,11 +142,15 @@ void PartitionSender::finish_slice(BatchQueue& queue) {
   state_.epoch = end.source_epoch;
 }
 
-Async<> PartitionSender::fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source) {
-  co_await queue.fill(limit);
-  if (!queue.is_short_of(limit) || !reader.has_slice()) co_return;
-  take_slice(reader, queue, source);
-  co_await queue.fill(limit);
+void PartitionSender::take_slice_ahead(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source) {
+  if (queue.is_short_of(limit) && reader.has_slice()) take_slice(reader, queue, source);
+}
+
+// It is repeated, because a source that translates can join the topic later.
+Async<> PartitionSender::claim_schema_ids() {
+  const auto problem = co_await claim_exclusive(state_.route, Exclusive::schema_ids, kafka::AdminMode::apply);
+  if (problem) throw FindingError(*problem);
+  next_schema_claim_ = state_.scheduler.now() + 1min;
 }
 
 // `is_live`: the queue has just got the source's newest records. A backlog's runs wait for no other partition.
@@ -128,7 +160,10 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   co_await checkpointer_.await_commits();
   auto limit = state_.writer.limit(broker);
   if (lag.wants_responses(state_.scheduler.now())) limit.length = 1;
-  co_await fill(reader, queue, limit, logs.source);
+  take_slice_ahead(reader, queue, limit, logs.source);
+  co_await queue.fill(limit);
+  take_slice_ahead(reader, queue, limit, logs.source);
+  co_await queue.fill(limit);
   const auto candidates = queue.next_run(limit);
   if (const auto record = queue.untranslatable(); record && candidates.empty()) {
     co_await schema_wait_.begin(*record, state_.progress.status().position);
@@ -136,7 +171,8 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   }
   if (candidates.empty()) co_return;
   co_await checkpointer_.await_steps();
-  const auto joinable = state_.clusters.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
+  if (schema_ids_.has_found() && state_.scheduler.now() >= next_schema_claim_) co_await claim_schema_ids();
+  const auto unjoined = count_unjoined(state_.clusters, candidates);
   const auto began_at = state_.scheduler.now();
   const auto position = state_.progress.status().position;
   if (state_.writer.has_paused(broker)) co_await state_.note_destination_end(logs.destination);
@@ -147,14 +183,15 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   auto sending = send(run, logs.destination);
   // Joining takes about as long as the replicas do, so the next batch is joined while this run is in flight.
   if (state_.clusters.config.batches == config::Batches::join && !is_live) {
-    co_await state_.scheduler.sleep(1ms);  // for the socket
-    if (!sending.is_done())
-      co_await fill(reader, queue, {limit.length + length, limit.size + size_of(run)}, logs.source);
+    if (!sending.is_done()) co_await state_.writer.await_response(1ms);  // for the socket
+    const RunLimit next{limit.length + length, limit.size + size_of(run)};
+    take_slice_ahead(reader, queue, next, logs.source);
+    if (!sending.is_done() && !queue.is_short_of(next)) co_await queue.fill_ahead(next);
   }
   const auto sent = co_await sending;
   const auto& status = state_.progress.status();
   lag.note_run(
-      {candidate_count, joinable, status.position - position, state_.scheduler.now() - began_at,
+      {candidate_count, unjoined, status.position - position, state_.scheduler.now() - began_at,
        broker.allowance.is_throttled(state_.scheduler.now()), (sent > 1 ? 2 : 1) * state_.writer.pace().round_trip()},
       status.source_stable - status.position, state_.scheduler.now());
   queue.remove(sent);
@@ -228,14 +265,6 @@ void PartitionSender::note_stored(std::span<const Write> run, const RunWriter::S
     throw RetriableError("the destination's leader epoch has changed");
   }
   if (stored.length > 0) state_.details.marks.add(copies);
-  if (!state_.writer.read_refusal().empty())
-    state_.findings.add(
-        {&merge_found::runs_unchecked,
-         Severity::warning,
-         {},
-         "batches with acks=0 cannot be read back, so one that is lost or reordered on the way can go unnoticed",
-         fmt::format("Set {} to off, or remove the cause: {}", state_.clusters.setting("pipelining"),
-                     state_.writer.read_refusal())});
   if (stored.length == run.size()) return;
   state_.clusters.may_pipeline = false;
   state_.findings.add(

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/reading/source_reader.hpp"
 #include "proxy/jobs/merge/instance/checkpointer.hpp"
+#include "proxy/jobs/merge/schemas/id_detector.hpp"
 #include "proxy/jobs/merge/sending/batch_queue.hpp"
 #include "proxy/jobs/merge/sending/lag_cause.hpp"
 #include "proxy/jobs/merge/sending/schema_wait.hpp"
@@ -17,7 +18,9 @@ class PartitionSender {
  private:
   bool take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
   void finish_slice(BatchQueue& queue);
-  Async<> fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
+  void take_slice_ahead(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
+  Async<> claim_schema_ids();
+  void note_slowness(const LagCause& lag);
   Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs, bool is_live);
   Async<std::size_t> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
@@ -25,6 +28,8 @@ class PartitionSender {
   PartitionState& state_;
   Checkpointer& checkpointer_;
   SchemaWait schema_wait_{state_.route};
+  schemas::IdDetector schema_ids_;  // of a merge that does not translate them
+  Scheduler::Time next_schema_claim_ = Scheduler::Time::min();
   Signal changed_;
 };
 

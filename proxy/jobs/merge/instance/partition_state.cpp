@@ -78,11 +78,16 @@ void PartitionState::note_doubt(const std::string& reason) {
                    {{"partition", to_string(link.name)}, {"from_offset", std::to_string(progress.status().position)}});
 }
 
-// Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.
-Async<> PartitionState::note_destination_end(LogView destination) {
+Async<std::int64_t> PartitionState::request_destination_end(LogView destination) {
   const auto began_at = scheduler.now();
   const auto end = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
   writer.pace().note_round_trip(scheduler.now() - began_at);
+  co_return end;
+}
+
+// Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.
+Async<> PartitionState::note_destination_end(LogView destination) {
+  const auto end = co_await request_destination_end(destination);
   if (end < details.marks.newest().offset) throw RetriableError("the destination's log has become shorter");
   details.offset = end;
 }

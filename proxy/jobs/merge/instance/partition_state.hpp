@@ -28,6 +28,7 @@ struct PartitionState {
   }
   void note_recognized(std::uint64_t records);
   void note_doubt(const std::string& reason);
+  Async<std::int64_t> request_destination_end(LogView destination);
   Async<> note_destination_end(LogView destination);
   Async<> note_source_end(LogView source);
 

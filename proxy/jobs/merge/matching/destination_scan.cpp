@@ -155,6 +155,8 @@ Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sen
                                          : stored.has_content_of(wanted[count])) {
         note_found(records_.front().offset + 1);
         ++count;
+      } else {
+        has_met_others_ = true;
       }
       records_.pop_front();
       continue;
@@ -173,18 +175,15 @@ Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sen
 
 // False: nothing more can be read, and `obstacle_` says why.
 Async<bool> DestinationScan::fetch() {
-  if (size_ > size_max) {
-    obstacle_ = fmt::format("other writers have appended over {} MiB since", size_max >> 20);
-    co_return false;
-  }
-  const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, fetch_size_};
+  // Other writers can have appended any amount, which should not cost a round trip for every few batches.
+  constexpr std::size_t long_search_size = 1 << 20;
+  const auto size = std::max(fetch_size_, static_cast<std::int32_t>(std::min(size_, long_search_size)));
+  const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, size};
   try {
     unread_ = co_await view_.log.fetch(view_.leader, request);
   } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    is_denied_ = error.is_authorization_failure();
-    const bool is_deleted = error.code() == kafka::Code::offset_out_of_range;
-    obstacle_ = is_deleted ? "the destination has deleted that part of its log" : error.what();
+    if (error.code() != kafka::Code::offset_out_of_range) throw;
+    obstacle_ = "the destination has deleted that part of its log";
     co_return false;
   }
   auto records = unread_.records;

@@ -24,7 +24,6 @@ struct SourcePlace {
 // Looks for a merge's batches, in their order, between those of the partition's other writers.
 class DestinationScan {
  public:
-  static constexpr std::size_t size_max = 256 << 20;  // bytes that are read behind the last batch found
   static constexpr std::int32_t usual_fetch_size = 256 << 10;
 
   DestinationScan(LogView destination, std::int64_t from, Evidence evidence, schemas::Parts translated,
@@ -51,7 +50,8 @@ class DestinationScan {
   bool is_overtaken() const { return is_overtaken_; }
   // Why a part of the log could not be read since the last record found. Empty: all was.
   const std::string& obstacle() const { return obstacle_; }
-  bool is_denied() const { return is_denied_; }  // the obstacle is a missing permission
+  // Whether a comparison by content has met a record that could have been a copy, and was none.
+  bool has_met_others() const { return has_met_others_; }
   // Why the batch that was not found may be there all the same. Empty: it is not.
   const std::string& doubt() const { return obstacle_.empty() ? doubt_ : obstacle_; }
 
@@ -75,13 +75,13 @@ class DestinationScan {
   std::int64_t offset_;
   std::int64_t end_ = 0, found_to_ = -1;
   std::int32_t found_epoch_ = -1;
-  std::size_t size_ = 0;
+  std::size_t size_ = 0;  // bytes that were read behind the last batch found
   kafka::Fetched unread_;
   codec::RecordBatchHeader header_{};  // of the last batch that was looked at
   std::deque<HashedRecord> records_;   // its rest, if it is joined or the content is compared
   std::unordered_set<std::uint64_t> passed_;
   std::string obstacle_, doubt_;
-  bool is_denied_ = false, is_overtaken_ = false;
+  bool has_met_others_ = false, is_overtaken_ = false;
 };
 
 }  // namespace proxy

@@ -66,12 +66,16 @@ Async<std::array<Semaphore::Permit, 2>> MergeClusters::reserve_for_search(std::s
 }
 
 std::string MergeClusters::destination_of(const std::string& topic) const {
-  if (renaming) return renaming->name_for(topic);
-  return config.into.empty() ? topic : config.into;
+  return merged_name(config.into, topic);
 }
 
 TopicPartition MergeClusters::destination_of(const TopicPartition& partition) const {
   return {destination_of(partition.topic), partition.partition % config.partitions.value_or(INT32_MAX)};
+}
+
+std::string merged_name(const std::string& into, const std::string& topic) {
+  if (const auto renaming = config::TopicTemplate::parse(into)) return renaming->name_for(topic);
+  return into.empty() ? topic : into;
 }
 
 // Each destination and topic there needs all records, and so has a group of its own.
@@ -112,6 +116,10 @@ std::string MergeClusters::setting(std::string_view key) const {
   auto flag = fmt::format("--{}", key);
   std::ranges::replace(flag, '_', '-');
   return flag;
+}
+
+std::string MergeClusters::accepting(const FindingType& type) const {
+  return config.is_from_file() ? fmt::format("`accept: [{}]`", type.code) : fmt::format("--accept {}", type.code);
 }
 
 Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, std::int64_t id) const {

@@ -25,6 +25,9 @@ std::string merge_group(const std::string& destination_id, const std::string& in
 // The instances' consumer group at the source.
 std::string group_of(const config::Merge& config, const std::string& destination_id);
 
+// The destination topic of a merge with this `into`.
+std::string merged_name(const std::string& into, const std::string& topic);
+
 // What the partitions share that one broker of the destination leads.
 struct DestinationBroker {
   explicit DestinationBroker(Scheduler& scheduler) : rounds(scheduler) {}
@@ -60,6 +63,9 @@ class MergeClusters {
   bool is_from_destination(const PositionKey& key, const StoredPosition& position) const;
   // How the user writes a setting: as a flag, or as a key of the file.
   std::string setting(std::string_view key) const;
+  // Whether the operator lets the merge go on despite such a finding, and how to write that.
+  bool accepts(const FindingType& type) const { return config.accepted.contains(type.code); }
+  std::string accepting(const FindingType& type) const;
 
   const config::Merge& config;
   Scheduler& scheduler;
@@ -81,8 +87,9 @@ class MergeClusters {
   std::map<std::string, std::int64_t> recreated_unread;
   // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
   bool may_pipeline;
-  Semaphore rebuilding{scheduler, 1};                     // see BatchQueue::fill()
-  const std::unique_ptr<schemas::Translator> translator;  // null without schema registries
+  Semaphore rebuilding{scheduler, 1};                                   // see BatchQueue::fill()
+  const std::shared_ptr<const void> senders = std::make_shared<int>();  // shared with each partition that has records
+  const std::unique_ptr<schemas::Translator> translator;                // null without schema registries
 
   const ReplicationContext& context() const { return context_; }
   DestinationBroker& destination_broker(std::int32_t node) {
@@ -111,7 +118,7 @@ struct RetentionLimits {
 // What the topic task tells the partitions of one topic. Its `write_block` holds all of them.
 struct MergeSettings : TopicSettings {
   bool is_stamped = false;    // the destination has LogAppendTime
-  bool is_readable = true;    // the destination, when the topic was admitted
+  bool keeps_codec = false;   // the destination is known to store batches as they are compressed
   std::string shortage = {};  // why the partitions wait that the destination lacks
   RetentionLimits source_retention = {}, destination_retention = {};
   RetentionLimits default_retention =

@@ -12,6 +12,10 @@ inline constexpr FindingType foreign_group{"foreign_group"};
 inline constexpr FindingType position_not_kept{"position_not_kept"};
 inline constexpr FindingType not_merged{"not_merged"};
 inline constexpr FindingType topics_differ{"topics_differ"};
+inline constexpr FindingType keeps_other_records{"topics_differ"};  // a problem, although the topic is merged
+inline constexpr FindingType shared_keys{"shared_keys"};
+inline constexpr FindingType ends_compaction{"ends_compaction"};
+inline constexpr FindingType not_permitted{"not_permitted"};
 inline constexpr FindingType topic_left_out{"topic_left_out"};
 inline constexpr FindingType unmatched{"unmatched"};
 inline constexpr FindingType same_cluster_id{"same_cluster_id"};
@@ -39,7 +43,6 @@ inline constexpr FindingType destination_truncated{"destination_truncated"};
 inline constexpr FindingType position_reset{"position_reset"};
 inline constexpr FindingType records_deleted{"records_deleted"};
 inline constexpr FindingType run_damaged{"run_damaged"};
-inline constexpr FindingType runs_unchecked{"unchecked"};
 inline constexpr FindingType small_batches{"small_batches"};
 inline constexpr FindingType source_id_changed{"source_id_changed"};
 inline constexpr FindingType stalled{"stalled"};
@@ -49,7 +52,9 @@ inline constexpr FindingType records_would_return{"records_would_return"};
 inline constexpr FindingType records_skipped{"records_skipped"};
 inline constexpr FindingType future_timestamp{"future_timestamp"};
 inline constexpr FindingType throttled{"throttled"};
-inline constexpr FindingType not_searched{"not_searched"};
+inline constexpr FindingType throttled_at_source{"throttled"};  // which is stored like the other
+inline constexpr FindingType partitions_changed{"partitions_changed"};
+inline constexpr FindingType shared_region{"shared_region"};
 inline constexpr FindingType open_transaction{"open_transaction"};
 inline constexpr FindingType records_left_out{"records_left_out"};
 inline constexpr FindingType schema_unknown{"schema_unknown"};
@@ -59,10 +64,11 @@ inline constexpr FindingType registry_changed{"registry_changed"};
 // `status` reads these from the partition's stored position, and derives the others itself.
 inline constexpr std::array of_partitions{
     &position_missing,      &source_moved,         &blocked,           &position_inferred, &source_truncated,
-    &destination_truncated, &run_damaged,          &runs_unchecked,    &position_reset,    &records_deleted,
+    &destination_truncated, &run_damaged,          &shared_registry,   &position_reset,    &records_deleted,
     &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
     &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled,
-    &not_searched,          &schema_unknown,       &schema_refused,    &registry_changed};
+    &shared_region,         &not_permitted,        &position_not_kept, &schema_unknown,    &schema_refused,
+    &registry_changed};
 
 // Only of the commands.
 inline constexpr FindingType not_checked{"unchecked"};
@@ -78,6 +84,7 @@ class FindingError : public BlockedError {
  public:
   FindingError(const FindingType& type, const std::string& message, const std::string& remedy)
       : BlockedError(remedy.empty() ? message : message + type.link + remedy), type_(&type) {}
+  explicit FindingError(const Finding& finding) : FindingError(*finding.type, finding.message, finding.remedy) {}
 
   const FindingType& type() const { return *type_; }
 

@@ -45,6 +45,15 @@ Async<bool> has_subscriber(const MergeRoute& route, std::string group) {
       members, [&](const auto& member) { return !member.topics || member.topics->contains(route.from.topic); });
 }
 
+RetriableError merged_in(const std::string& group) {
+  return RetriableError(fmt::format("another merge copies it in the group {}: stop one of the two", group));
+}
+
+Async<> require_stopped(const MergeRoute& route, std::string group) {
+  const bool is_running = co_await has_subscriber(route, group);
+  if (is_running) throw merged_in(group);
+}
+
 // Nothing also if the group may not be described.
 Async<std::optional<MergeCommit>> commit_at(kafka::Client& cluster, std::string name, TopicPartition partition) {
   const kafka::Group group{std::move(name)};
@@ -73,19 +82,24 @@ Async<std::optional<MergeCommit>> read_commit(const MergeRoute& route) {
 Async<> require_no_other_merge(const MergeRoute& route) {
   const auto group = other_default_group(route);
   co_await route.clusters.positions.refresh();
+  route.clusters.positions.require_readable();
   const auto stored = route.clusters.positions.find(route.key());
-  if (stored && stored->group != route.clusters.group && stored->group != group) {
-    const bool is_running = co_await has_subscriber(route, stored->group);
-    if (is_running)
-      throw RetriableError(fmt::format("another merge copies it in the group {}: stop one of the two", stored->group));
+  if (stored && stored->group != route.clusters.group && stored->group != group)
+    co_await require_stopped(route, stored->group);
+  // Each merge stores its group before it joins that, so of two that begin together at least one sees the other.
+  if (!stored || stored->group != route.clusters.group) {
+    const auto started = route.clusters.positions.groups_of(route.clusters.source_id);
+    for (const auto& entry : started) {
+      if (entry.first == route.clusters.group || entry.first == group) continue;
+      if (merged_name(entry.second, route.from.topic) == route.to.topic) co_await require_stopped(route, entry.first);
+    }
   }
   if (!group) co_return;
   const bool has_members = co_await has_subscriber(route, *group);
   if (!has_members) co_return;
   const auto other = co_await commit_of(route, *group);
   const auto own = co_await commit_of(route, route.clusters.group);
-  if (!own || (other && own->position <= other->position))
-    throw RetriableError(fmt::format("another merge copies it in the group {}: stop one of the two", *group));
+  if (!own || (other && own->position <= other->position)) throw merged_in(*group);
 }
 
 Async<bool> is_being_merged(const MergeRoute& route) {
@@ -133,6 +147,8 @@ Async<std::optional<TopicPartition>> find_unshifted_peer(const MergeRoute& route
 Async<bool> needs_shift(const MergeRoute& route) {
   if (route.from == route.to) co_return false;
   const auto& config = route.clusters.config;
+  // Only `keep` promises the producers' own sequences, at the risk that another merge begins at the same time.
+  if (config.batches == config::Batches::join) co_return true;
   const auto& topics = route.clusters.source.metadata().topics;
   const auto namesake = topics.find(route.to.topic);
   const bool is_alone = config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == route.from.topic &&

@@ -63,6 +63,26 @@ std::string claim_prefix(const std::string& source_id) {
   return fmt::format("{}{}:", InternalTopic::ordered_prefix, source_id);
 }
 
+// No source's ID has a slash.
+std::string claim_prefix(const std::string& destination, const mapping::TopicId& id, Exclusive what) {
+  return fmt::format("{}/{}/{}/{}/", InternalTopic::ordered_prefix, destination, id.text(),
+                     what == Exclusive::keys ? "keys" : "schemas");
+}
+
+std::string group_prefix(const std::string& source_id) {
+  return fmt::format("/groups/{}/", source_id);
+}
+
+Finding not_kept(const std::string& refusal) {
+  return {&merge_found::position_not_kept,
+          Severity::problem,
+          {},
+          "positions cannot be kept at the destination, and without them a merge could lose or duplicate records",
+          fmt::format("Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` prints it. "
+                      "The cause: {}",
+                      positions_topic_name, refusal)};
+}
+
 std::string text_of(const SourceClaim& claim) {
   const auto& cluster = claim.cluster;
   return boost::json::serialize(boost::json::object{{"version", first_version},
@@ -212,14 +232,16 @@ PositionStore::Positions PositionStore::of_topic(const PositionKey& key) const {
   return positions;
 }
 
-std::vector<std::string> PositionStore::claim_keys(const std::string& source_id) const {
-  auto keys = table_->ordered_keys;
-  std::erase_if(keys, [prefix = claim_prefix(source_id)](const std::string& key) { return !key.starts_with(prefix); });
+std::vector<std::string> PositionStore::claim_keys(const std::string& prefix) const {
+  std::vector<std::string> keys;
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix))
+    keys.push_back(at->first);
+  std::ranges::sort(keys, {}, [this](const std::string& key) { return std::ranges::find(table_->ordered_keys, key); });
   return keys;
 }
 
 std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) const {
-  const auto keys = claim_keys(source_id);
+  const auto keys = claim_keys(claim_prefix(source_id));
   if (keys.empty()) return std::nullopt;
   return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
     using Strings = std::set<std::string>;
@@ -231,16 +253,57 @@ std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) co
   });
 }
 
+std::optional<TopicClaim> PositionStore::topic_claim(const std::string& destination, const mapping::TopicId& id,
+                                                     Exclusive what) const {
+  const auto keys = claim_keys(claim_prefix(destination, id, what));
+  if (keys.empty()) return std::nullopt;
+  return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
+    return TopicClaim{field(json, "source_id"), field(json, "topic")};
+  });
+}
+
 // Each attempt has its own key, because writing a key again would move it behind a rival's.
-Async<bool> PositionStore::add_claim(const std::string& source_id, const SourceClaim& claim) {
-  const auto value = text_of(claim);
-  return write(fmt::format("{}{}-{}", claim_prefix(source_id), codec::crc32c(std::as_bytes(std::span(value))),
-                           scheduler_.now().time_since_epoch().count()),
-               value);
+Async<> PositionStore::write_claim(const std::string& prefix, std::string value) {
+  auto key = fmt::format("{}{}-{}", prefix, codec::crc32c(std::as_bytes(std::span(value))),
+                         scheduler_.now().time_since_epoch().count());
+  return write(std::move(key), std::move(value));
+}
+
+Async<> PositionStore::add_claim(const std::string& source_id, const SourceClaim& claim) {
+  return write_claim(claim_prefix(source_id), text_of(claim));
+}
+
+Async<TopicClaim> PositionStore::claim_topic(std::string destination, mapping::TopicId id, Exclusive what,
+                                             TopicClaim claim) {
+  const auto prefix = claim_prefix(destination, id, what);
+  const auto turn = co_await claiming_.try_emplace(prefix, scheduler_, 1).first->second.acquire(1);
+  if (!topic_claim(destination, id, what)) {
+    const auto value = boost::json::serialize(
+        boost::json::object{{"version", first_version}, {"source_id", claim.source_id}, {"topic", claim.topic}});
+    co_await write_claim(prefix, value);
+    co_await refresh();
+  }
+  const auto first = topic_claim(destination, id, what);
+  if (!first) throw RetriableError(fmt::format("{} does not show the claim on {}", positions_topic_name, destination));
+  co_return *first;
+}
+
+std::map<std::string, std::string> PositionStore::groups_of(const std::string& source_id) const {
+  std::map<std::string, std::string> groups;
+  const auto prefix = group_prefix(source_id);
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix))
+    groups[at->first.substr(prefix.size())] =
+        parse_value(at->first, at->second, [](const boost::json::value& json) { return field(json, "into"); });
+  return groups;
+}
+
+Async<> PositionStore::put_group(const std::string& source_id, const std::string& group, const std::string& into) {
+  return write_if_changed(group_prefix(source_id) + group,
+                          boost::json::serialize(boost::json::object{{"version", first_version}, {"into", into}}));
 }
 
 Async<> PositionStore::renew_claim(std::string source_id, SourceClaim claim) {
-  const auto keys = claim_keys(source_id);
+  const auto keys = claim_keys(claim_prefix(source_id));
   for (auto index = keys.size(); index-- > 0;) {
     const auto value = index == 0 ? text_of(claim) : "";
     co_await write(keys[index], value);
@@ -263,11 +326,11 @@ CopySteps PositionStore::steps_to(const mapping::TopicId& topic, const std::opti
   return steps_into(topic, stored, record ? &*record : nullptr);
 }
 
-Async<bool> PositionStore::put(const PositionKey& key, std::string value) {
+Async<> PositionStore::put(const PositionKey& key, std::string value) {
   return write(text_of(key), std::move(value));
 }
 
-Async<bool> PositionStore::put(const PositionKey& key, const Departure& departure) {
+Async<> PositionStore::put(const PositionKey& key, const Departure& departure) {
   boost::json::object json{{"version", first_version},
                            {"cluster_id", departure.cluster_id},
                            {"topic_id", departure.topic_id.text()},
@@ -278,17 +341,27 @@ Async<bool> PositionStore::put(const PositionKey& key, const Departure& departur
   return write(text_of(key) + std::string(departure_suffix), boost::json::serialize(json));
 }
 
-Async<bool> PositionStore::put(const CopyStep& last, const CopySteps& steps) {
-  const auto key = steps_key(last), value = steps_value(steps);
-  const auto* stored = table_->find(key);
-  if (value == (stored == nullptr ? "" : stored->second)) co_return true;
-  co_return co_await write(key, value);
+Async<> PositionStore::put(const CopyStep& last, const CopySteps& steps) {
+  return write_if_changed(steps_key(last), steps_value(steps));
 }
 
-Async<bool> PositionStore::write(std::string key, std::string value) {
+Async<> PositionStore::write_if_changed(std::string key, std::string value) {
+  const auto* stored = table_->find(key);
+  if (value != (stored == nullptr ? "" : stored->second)) co_await write(key, value);
+}
+
+Async<> PositionStore::write(std::string key, std::string value) {
+  require_readable();  // or this could replace what the merge has not seen
   const bool is_written = co_await topic_.put(std::move(key), std::move(value));
-  write_refusal_ = is_written ? "" : topic_.refusal();
-  co_return is_written;
+  if (!is_written) throw FindingError(not_kept(topic_.refusal()));
+}
+
+std::optional<Finding> PositionStore::problem() const {
+  return refusal().empty() ? std::nullopt : std::optional(not_kept(refusal()));
+}
+
+void PositionStore::require_readable() const {
+  if (const auto refused = problem()) throw FindingError(*refused);
 }
 
 }  // namespace proxy

@@ -75,12 +75,20 @@ struct SourceClaim {
   std::string group;  // of the merge that has stored it
 };
 
+// What only one source of a destination topic can have there, unless the operator knows better.
+enum class Exclusive { keys, schema_ids };
+
+// Says which source has that.
+struct TopicClaim {
+  std::string source_id, topic;
+};
+
 std::string serialize(const StoredPosition& position);
 // Throws BlockedError at another version: it may hold the only position.
 StoredPosition parse_position(const std::string& key, const std::string& text);
 
 // The positions of all merges into one cluster, kept there beside their records. Unlike a group's commits they do not
-// expire. docs/internals/formats.md has the format. A merge works without the permissions for it.
+// expire. docs/internals/formats.md has the format. Writes throw FindingError if the cluster refuses them.
 class PositionStore {
  public:
   explicit PositionStore(kafka::Client& client, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>());
@@ -109,34 +117,46 @@ class PositionStore {
   Positions of_topic(const PositionKey& key) const;
   // The first one in the log, so that of two sources that begin together one goes on.
   std::optional<SourceClaim> claim(const std::string& source_id) const;
+  std::optional<TopicClaim> topic_claim(const std::string& destination, const mapping::TopicId& id,
+                                        Exclusive what) const;
+  // The groups in which merges of this source have started, each with its `into`.
+  std::map<std::string, std::string> groups_of(const std::string& source_id) const;
   // Whether merges from that cluster write to `destination`, and none of them selects `source_topic`.
   bool is_fed_without(const std::string& destination, const std::string& source_id,
                       const std::string& source_topic) const;
 
   CopySteps steps_to(const mapping::TopicId& topic, const std::optional<TopicRecord>& record) const;
 
-  // `value` is a serialized StoredPosition. False: the cluster refuses.
-  Async<bool> put(const PositionKey& key, std::string value);
-  Async<bool> put(const PositionKey& key, const Departure& departure);
-  Async<bool> put(const CopyStep& last, const CopySteps& steps);
-  Async<bool> add_claim(const std::string& source_id, const SourceClaim& claim);
+  // `value` is a serialized StoredPosition.
+  Async<> put(const PositionKey& key, std::string value);
+  Async<> put(const PositionKey& key, const Departure& departure);
+  Async<> put(const CopyStep& last, const CopySteps& steps);
+  Async<> put_group(const std::string& source_id, const std::string& group, const std::string& into);
+  Async<> add_claim(const std::string& source_id, const SourceClaim& claim);
+  // Stores the claim unless the topic has one, and returns the one that counts.
+  Async<TopicClaim> claim_topic(std::string destination, mapping::TopicId id, Exclusive what, TopicClaim claim);
   // Replaces the claim that counts, and deletes the others.
   Async<> renew_claim(std::string source_id, SourceClaim claim);
 
-  // Why positions cannot be read or written. Empty: they can, as far as that was tried.
-  const std::string& refusal() const { return table_->refusal.empty() ? write_refusal_ : table_->refusal; }
+  // Why the last reading has found nothing. Empty: it was not refused.
+  const std::string& refusal() const { return table_->refusal; }
+  // The same as a problem of a merge into this cluster.
+  std::optional<Finding> problem() const;
+  void require_readable() const;
 
  private:
-  Async<bool> write(std::string key, std::string value);
+  Async<> write(std::string key, std::string value);
+  Async<> write_if_changed(std::string key, std::string value);
+  Async<> write_claim(const std::string& prefix, std::string value);
   std::vector<std::string> names_below(const std::string& parent) const;  // the next part of the keys
-  std::vector<std::string> claim_keys(const std::string& source_id) const;
+  std::vector<std::string> claim_keys(const std::string& prefix) const;   // in the order of the log
   template <typename Predicate>
   bool any_position(const std::string& prefix, const Predicate& predicate) const;
 
   Scheduler& scheduler_;
   InternalTopic topic_;
   TableView table_;
-  std::string write_refusal_;
+  std::map<std::string, Semaphore> claiming_;  // by prefix, so that a topic's partitions store one claim
 };
 
 }  // namespace proxy

@@ -6,7 +6,7 @@ InternalTopic positions_topic(kafka::Client& client, std::string name) {
   return {client,
           std::move(name),
           {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
-          "the merge's positions are only in its group at the source"};
+          "the positions of the merges into its cluster are unknown"};
 }
 
 }  // namespace proxy

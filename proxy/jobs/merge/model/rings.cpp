@@ -32,9 +32,11 @@ CopySteps known_steps(const MergeClusters& clusters, const std::string& topic, c
 
 }  // namespace
 
-Async<> refresh_source_positions(MergeClusters& clusters) {
+Async<bool> refresh_source_positions(MergeClusters& clusters) {
   const auto permissions = co_await clusters.source.topic_permissions(positions_topic_name);
-  if (!permissions.lacks(kafka::Permission::read)) co_await clusters.source_positions.refresh();
+  if (permissions.lacks(kafka::Permission::read)) co_return !permissions.exists && !permissions.is_hidden;
+  co_await clusters.source_positions.refresh();
+  co_return clusters.source_positions.refusal().empty();
 }
 
 Async<std::optional<Ring>> find_ring(MergeClusters& clusters, std::string topic, CopyStep step) {
@@ -73,8 +75,8 @@ Async<> StepPublisher::update() {
     steps.insert(own);
   }
   if (steps == stored_) co_return;
-  const bool is_stored = co_await clusters.positions.put(own, steps);
-  if (is_stored) stored_ = std::move(steps);
+  co_await clusters.positions.put(own, steps);
+  stored_ = std::move(steps);
 }
 
 }  // namespace proxy

@@ -3,8 +3,8 @@
 
 namespace proxy {
 
-// Reads the positions of the merges into the source, if that is allowed.
-Async<> refresh_source_positions(MergeClusters& clusters);
+// Reads the positions of the merges into the source. False: there may be some, and reading them is not allowed.
+Async<bool> refresh_source_positions(MergeClusters& clusters);
 
 // The source ids of the merges by which records of the destination topic reach the source topic again.
 struct Ring {

@@ -185,20 +185,6 @@ std::optional<Finding> unmatched_topics(const Selection& selection) {
   return Finding{&merge_found::unmatched, Severity::problem, {}, selection.unmatched_message()};
 }
 
-std::optional<Finding> refused_positions(const MergeClusters& clusters) {
-  if (clusters.positions.refusal().empty()) return std::nullopt;
-  return Finding{
-      &merge_found::position_not_kept,
-      Severity::warning,
-      {},
-      "positions cannot be kept at the destination, so they are lost if the group expires or the source moves. A "
-      "partition that is not recognised there then starts over. A topic that is deleted or loses its ACLs goes "
-      "unnoticed",
-      fmt::format(
-          "Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` prints it. The cause: {}",
-          positions_topic_name, clusters.positions.refusal())};
-}
-
 std::string source_id_remedy(const MergeClusters& clusters) {
   return fmt::format("Give this source an id of its own with {}, such as its site's name{}",
                      clusters.setting("source_id"),

@@ -31,6 +31,11 @@ inline bool is_loss(const Finding& finding) {
          (finding.is(merge_found::records_deleted) || finding.is(merge_found::destination_truncated));
 }
 
+// Whether such a problem keeps records from being merged.
+inline bool stops_records(const Finding& finding) {
+  return finding.severity == Severity::problem && !is_loss(finding) && !finding.is(merge_found::keeps_other_records);
+}
+
 // Adds what the source has deleted between a position and its log start.
 Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start);
 // Nothing: no loss is reported now. It can be accepted only once the group's commit has it.
@@ -57,14 +62,12 @@ std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTrans
 std::optional<Finding> withheld_records(const MergeRoute& route, std::uint64_t count);
 
 Finding source_truncation(std::int64_t offsets);
-// For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark, or
-// may not be read.
+// For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark.
 Finding unrepaired_truncation(const MergeRoute& route);
 
 // Without a reason, it is for a command that sees only the commits.
 Finding stall(const std::string& reason = {});
 std::optional<Finding> unmatched_topics(const Selection& selection);
-std::optional<Finding> refused_positions(const MergeClusters& clusters);
 // What to do about two sources with one id.
 std::string source_id_remedy(const MergeClusters& clusters);
 

@@ -54,8 +54,9 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
 // Looks for records that were sent after the position, by content, because a mirror replaces producer IDs. This must
 // finish before the first commit: that commit replaces the position from before the move, so the next owner would
 // search by producer ID, find nothing and send the records again.
-Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
-               std::int64_t destination_end, Takeover& takeover, std::function<bool(std::int64_t)> is_candidate) {
+// Returns whether it has met other records that could have been copies.
+Async<bool> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
+                   std::int64_t destination_end, Takeover& takeover, std::function<bool(std::int64_t)> is_candidate) {
   auto& details = takeover.details;
   const auto stable = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::last_stable);
   const auto start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
@@ -77,15 +78,15 @@ Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::op
   const auto result = co_await recognition.run(details, found);
   details.offset = result.end;
   takeover.doubt = result.doubt;
+  co_return recognition.has_met_others();
 }
 
-// False: the destination refuses to store it.
-Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
+Async<> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
   const auto key = key_at(route, former);
   Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial, former.generation};
   if (!former.cutover && former.generation != original_generation)
     departure.copy = {route.clusters.source_id, route.from.topic, route.settings.source_id};
-  co_return co_await route.clusters.positions.put(key, departure);
+  co_await route.clusters.positions.put(key, departure);
 }
 
 // Where the mirrored part of the log ends now. An unclean election since the move may have cut it, and other writers
@@ -136,6 +137,30 @@ Async<bool> may_have_returning_records(const MergeRoute& route, FormerTopic form
   const auto& details = opposite->details;
   co_return !details || !details->is_clean || details->marks.empty() ||
       (details->marks.all().size() > 1 && details->marks.newest().offset > position);
+}
+
+// Whether the search by content can take another writer's records for this partition's. At a destination that has not
+// moved, their IDs rule out all but the source's other partitions.
+bool has_other_writers(const MergeRoute& route, const Position& position, const Authors& authors) {
+  const auto& clusters = route.clusters;
+  if (clusters.config.partitions ||
+      clusters.positions.topics_of(source_id_of(route, position), route.to.topic).size() > 1)
+    return true;
+  if (!position.destination) return false;
+  const auto marks = position.commit.details.value_or(CommitDetails()).marks;
+  return authors.is_topic_shared() || marks.empty() || marks.alone() < marks.newest().offset - marks.oldest().offset;
+}
+
+void require_accepted_inference(const MergeRoute& route, std::int64_t from, const Takeover& takeover) {
+  if (route.clusters.accepts(merge_found::position_inferred)) return;
+  throw FindingError(
+      merge_found::position_inferred,
+      fmt::format("a topic has moved before the merge had stopped cleanly. {} records from offset {} on equal records "
+                  "of {} at the destination, but those can be another writer's",
+                  takeover.recognized, from, to_string(route.to)),
+      fmt::format("If other writers have no equal records, add {}. Otherwise stop the merge and let it repeat them: {}",
+                  route.clusters.accepting(merge_found::position_inferred),
+                  route.reset_command(fmt::format("--to-offset {}", from))));
 }
 
 }  // namespace
@@ -191,10 +216,9 @@ Async<> stop_former_source(const MergeRoute& route, SourceToStop source) {
 // An instance at the former source must stop before its last position counts. It looks for a departure every few
 // seconds.
 Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former) {
-  const bool is_announced = co_await announce_departure(route, former, choice.serial);
+  co_await announce_departure(route, former, choice.serial);
   const auto& details = position.commit.details;
-  if (!is_announced || (details && details->is_clean) ||
-      (former.cutover && position.commit.position >= *former.cutover))
+  if ((details && details->is_clean) || (former.cutover && position.commit.position >= *former.cutover))
     co_return position;
   co_await route.clusters.scheduler.sleep(12s);
   choice = co_await find_position(route);
@@ -221,6 +245,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
   // instance has sent more since. Only a clean commit in the group proves that nothing was sent after the position.
   const bool is_final = was_clean && position.place == Position::Place::group;
   if (has_lost || (may_have_sent && !is_final)) {
+    const auto search_from = takeover.position;
     const auto source_end = position.source ? position.source->cutover : std::nullopt;
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     // Behind the cutover there are only other writers' records, and an equal one would pass for this partition's.
@@ -231,7 +256,10 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
       const auto author = authors.of(route.to.partition, id);
       return author != Author::client && author != Author::other_source;
     };
-    co_await search(route, logs, evidence, source_end, destination_end, takeover, is_candidate);
+    const bool has_met_others =
+        co_await search(route, logs, evidence, source_end, destination_end, takeover, is_candidate);
+    if (takeover.recognized > 0 && (has_met_others || has_other_writers(route, position, authors)))
+      require_accepted_inference(route, search_from, takeover);
   }
   if (cutover > 0 && takeover.details.marks.newest().offset <= cutover)
     co_await mark_cutover(logs.destination, cutover, takeover);

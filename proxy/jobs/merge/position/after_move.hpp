@@ -10,7 +10,8 @@ Async<> stop_former_source(const MergeRoute& route, SourceToStop source);
 // Returns the position once no instance merges from the former source any more.
 Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former);
 
-// Cuts the takeover back to what has survived, and looks for the records that were sent after the position.
+// Cuts the takeover back to what has survived, and looks for the records that were sent after the position. Throws
+// FindingError if those that it finds can be another writer's.
 Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Takeover& takeover);
 
 // Throws unless the partition may continue here at a position from its former source.

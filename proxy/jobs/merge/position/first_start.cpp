@@ -61,7 +61,18 @@ Async<> require_lasting_copy(const MergeRoute& route, LogView source, std::int64
     throw would_expire(route, "retention.ms", limits.ms, route.settings.source_retention.ms);
 }
 
+void require_no_problem(const Beginning& beginning) {
+  if (beginning.finding && beginning.finding->severity == Severity::problem) throw FindingError(*beginning.finding);
+}
+
 }  // namespace
+
+Async<std::int64_t> position_after_import(const MergeRoute& route, std::int64_t imported,
+                                          const FindBeginning& find_beginning) {
+  const auto beginning = co_await find_beginning(route);
+  require_no_problem(beginning);
+  co_return beginning.position.value_or(imported);
+}
 
 Async<Beginning> first_position(const MergeRoute& route, LogView source, PositionChoice choice, config::Start start,
                                 const FindBeginning& find_beginning) {
@@ -74,8 +85,7 @@ Async<Beginning> first_position(const MergeRoute& route, LogView source, Positio
         fmt::format("For a clone: {}. For a recreated topic, stop the merge and set the position: {}",
                     source_id_remedy(route.clusters), route.reset_command("--to-earliest")));
   auto beginning = co_await find_beginning(route);
-  if (const auto& finding = beginning.finding; finding && finding->severity == Severity::problem)
-    throw FindingError(*finding->type, finding->message, finding->remedy);
+  require_no_problem(beginning);
   if (!beginning.position) beginning.position = co_await start_offset(route, source, start);
   co_await require_lasting_copy(route, source, *beginning.position);
   co_return beginning;

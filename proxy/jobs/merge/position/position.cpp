@@ -224,7 +224,7 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   // The contradicted position has superseded the former source's, so a clone must not fall back on that one.
   if (contradicted && choice.position && choice.position->source && choice.position->serial() < facts.last_serial)
     choice.position.reset();
-  choice.source_ids = all_source_ids(route, facts, choice);
+  choice.source_ids = choice.own_ids = all_source_ids(route, facts, choice);
   for (const auto& entry : copies) choice.source_ids.insert(entry.first.source_id);
   co_return choice;
 }

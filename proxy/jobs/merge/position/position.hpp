@@ -58,7 +58,8 @@ struct PositionChoice {
   std::optional<SourceToStop> to_stop = {};  // unless the position is from there
   // A position at the destination that is left out, because the source has other records before it.
   std::optional<std::int64_t> contradicted = {};
-  std::set<std::string> source_ids = {};  // all under which the partition's records can have been merged
+  std::set<std::string> own_ids = {};     // the source IDs that this source has had
+  std::set<std::string> source_ids = {};  // those, and any under which a clone can have merged the same records
 };
 
 // An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from

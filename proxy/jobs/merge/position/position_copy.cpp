@@ -35,7 +35,7 @@ Async<> PositionCopy::store(StoredPosition position) {
   std::ranges::copy_if(clusters.config.topics, std::back_inserter(position.patterns),
                        [](const std::string& pattern) { return !config::as_topic_name(pattern); });
   auto text = serialize(position);
-  if (text == stored_ && clusters.positions.refusal().empty()) co_return;
+  if (text == stored_) co_return;
   const auto key = route_.key();
   co_await clusters.positions.put(key, text);
   stored_ = std::move(text);
@@ -54,7 +54,7 @@ std::optional<Finding> PositionCopy::detect_other_merge(std::uint32_t own_broker
     constexpr std::uint64_t sightings_min = 8;
     if (clusters.positions.departure(route_.key()) || ++other_topic_sightings_ != sightings_min) return std::nullopt;
     return Finding{&merge_found::same_cluster_id,
-                   Severity::warning,
+                   Severity::problem,
                    {},
                    fmt::format("another source cluster has the id {} too, and is merged into the same topic, so their "
                                "producer IDs collide",

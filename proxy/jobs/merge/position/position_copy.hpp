@@ -8,8 +8,7 @@ class PositionCopy {
  public:
   explicit PositionCopy(const MergeRoute& route) : route_(route) {}
 
-  // Adds the merge's settings. Skips the write if nothing has changed, unless the destination refuses access to the
-  // positions topic.
+  // Adds the merge's settings. Skips the write if nothing has changed.
   Async<> store(StoredPosition position);
   // Describes another merge that has replaced the copy, as last read, unless that was reported before. Merges that
   // begin together do not see each other's positions at their takeover, and two clusters with one id pass for one

@@ -4,6 +4,7 @@
 
 #include "proxy/jobs/merge/model/groups.hpp"
 #include "proxy/jobs/merge/position/after_move.hpp"
+#include "proxy/jobs/merge/position/continuation.hpp"
 #include "proxy/jobs/merge/position/schema_change.hpp"
 
 namespace proxy {
@@ -117,8 +118,11 @@ void note_clone(const MergeRoute& route, const Position& position, std::optional
           clusters.source_id, list_of(claim->cluster.brokers));
   }
   if (!message.empty())
-    takeover.findings.push_back(
-        {&merge_found::same_cluster_id, Severity::warning, {}, message, source_id_remedy(clusters)});
+    takeover.findings.push_back({&merge_found::same_cluster_id,
+                                 contradicted ? Severity::problem : Severity::warning,
+                                 {},
+                                 message,
+                                 source_id_remedy(clusters)});
 }
 
 void note_source_id(const MergeRoute& route, const std::optional<Position>& previous, Takeover& takeover) {
@@ -152,6 +156,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStar
   auto choice = co_await find_position(route);
   if (choice.departure) throw source_has_moved(route, *choice.departure);
   require_same_schemas(route, choice);
+  require_safe_continuation(route, choice);
   auto position = choice.position;
   if (position) co_await require_complete_move(route, *position);
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);
@@ -175,6 +180,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStar
   if (stored && !is_in_place && !stored->is_clean)
     takeover.doubt = "the partition went to another one of the destination when its last owner failed";
   if (is_reset) note_reset(route, position->commit, previous, takeover);
+  if (is_imported) takeover.position = co_await position_after_import(route, takeover.position, first.find_beginning);
   if (!position) co_await begin_without_position(route, logs, choice, first.find_beginning, takeover);
   if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
   if (position && !is_reset && !position->source) note_clone(route, *position, choice.contradicted, takeover);

@@ -64,7 +64,7 @@ Async<bool> LateBatches::look() {
     try {
       fetched = co_await clusters.destination.read(route_.to, request);
     } catch (const kafka::Error& error) {
-      if (error.is_retriable()) throw;
+      if (error.code() != kafka::Code::offset_out_of_range) throw;
       batches_ = {};
     }
     const auto leader = co_await clusters.destination.leader(route_.to, kafka::Freshness::cached);

@@ -35,6 +35,7 @@ class Recognition {
   void restrict_to(std::function<bool(std::int64_t)> is_candidate) { scan_.restrict_to(std::move(is_candidate)); }
   // See DestinationScan. A search that is interrupted resumes behind such batches, so this cannot wait for the result.
   bool is_overtaken() const { return scan_.is_overtaken(); }
+  bool has_met_others() const { return scan_.has_met_others(); }
   // `details` are those with which the batches were sent.
   Async<Result> run(const CommitDetails& details, Found found);
 

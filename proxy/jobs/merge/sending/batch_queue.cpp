@@ -2,8 +2,12 @@
 
 namespace proxy {
 
-void BatchQueue::add(const LogSlice& slice, std::int32_t source_epoch) {
-  plan_.emplace(batches_.plan(slice));
+void BatchQueue::add(const LogSlice& slice, std::int32_t source_epoch, const RunPace& pace) {
+  sending_ = clusters_.senders;
+  if (plan_)
+    plan_->append(slice, batches_.next_form(pace));
+  else
+    plan_.emplace(slice, batches_.next_form(pace));
   end_ = End{slice.to, source_epoch};
 }
 
@@ -33,6 +37,14 @@ Async<> BatchQueue::fill(RunLimit limit) {
     plan_.reset();
   }
   if (error_ && waiting_.empty()) std::rethrow_exception(error_);
+}
+
+Async<> BatchQueue::fill_ahead(RunLimit limit) {
+  {
+    const auto turn = co_await clusters_.rebuilding.acquire(1);
+    co_await clusters_.scheduler.sleep({});
+  }
+  co_await fill(limit);
 }
 
 std::span<const Write> BatchQueue::next_run(RunLimit limit) const {

@@ -10,8 +10,8 @@ class LagCause {
   using Duration = Scheduler::Duration;
 
   struct Run {
-    std::size_t batches, joinable;
-    std::int64_t offsets;  // by which it has advanced the position
+    std::size_t batches, unjoined;  // the latter would take fewer requests with other settings
+    std::int64_t offsets;           // by which it has advanced the position
     Duration duration;
     bool is_throttled;
     Duration round_trips;  // the part of the duration that the distance explains
@@ -25,7 +25,7 @@ class LagCause {
     if (run.is_throttled) throttled_until_ = now + 6 * period;
     if (sum_.batches == 0) began_at_ = now - run.duration;
     sum_ = {sum_.batches + run.batches,
-            sum_.joinable + run.joinable,
+            sum_.unjoined + run.unjoined,
             sum_.offsets + run.offsets,
             sum_.duration + run.duration,
             false,
@@ -38,7 +38,7 @@ class LagCause {
     else if (!probe_until_ && run.batches > 1 && may_be_throttled())
       probe_until_ = now + period / 2;
     else
-      cause_ = 5 * sum_.joinable >= 4 * sum_.batches ? &merge_found::small_batches : nullptr;
+      cause_ = 5 * sum_.unjoined >= 4 * sum_.batches ? &merge_found::small_batches : nullptr;
     sum_ = {};
   }
   void note_caught_up() { *this = {}; }

@@ -58,6 +58,16 @@ MergePlan::MergePlan(const LogSlice& slice, BatchForm form)
   if (!form_.header_name.empty()) added_header_ = codec::encode_header(form_.header_name, form_.header_value);
 }
 
+bool MergePlan::ends_soon() const {
+  return form_.batches == config::Batches::join && !following_ && rest_.size() < joined_size_max;
+}
+
+void MergePlan::append(const LogSlice& slice, BatchForm form) {
+  following_ = slice.fetched;
+  form_ = std::move(form);
+  joined_compression_ = first_compression(slice.fetched.records);
+}
+
 std::int64_t MergePlan::offset_of(const Write& write, std::int32_t index) const {
   return offsets_.empty() ? write.from + index : offsets_.at(static_cast<std::size_t>(index));
 }
@@ -77,19 +87,27 @@ std::optional<Write> MergePlan::make_write() {
     if (!is_sendable())
       throw RetriableError(fmt::format("the source has a mirror's padding at offset {}, which that mirror will remove",
                                        header_.base_offset.value()));
-    if (is_joinable() || needs_rebuild())
+    is_joining_ = should_begin_join();
+    if (is_joining_ || needs_rebuild())
       open_batch();
     else if (!translates() || has_right_ids())
       return pass_batch();
   }
-  return is_joinable() ? join_records() : rebuild_records();
+  return is_joining_ ? join_records() : rebuild_records();
 }
 
 // Stays at the current batch, or moves to the next one that has records to send. False: the slice has none left.
 bool MergePlan::find_batch() {
   while (batch_.empty()) {
     const auto batch = codec::take_batch(rest_);
-    if (batch.empty()) return false;
+    if (batch.empty()) {
+      if (!following_) return false;
+      owner_ = std::move(following_->owner);
+      filter_ = CommittedFilter(std::move(following_->aborted));
+      rest_ = following_->records;
+      following_.reset();
+      continue;
+    }
     header_ = codec::load<codec::RecordBatchHeader>(batch);
     const auto kind = filter_.classify(batch);
     is_corrupt_ = kind == CommittedFilter::Kind::corrupt;
@@ -102,9 +120,15 @@ bool MergePlan::is_sendable() const {
   return !is_corrupt_ && !is_padding(batch_) && !has_seed_padding(batch_);
 }
 
-bool MergePlan::is_joinable() const {
-  return form_.batches == config::Batches::join && can_be_joined(header_) &&
-         !is_mirrored_from(form_.destination_region, header_.producer_id);
+bool MergePlan::may_join() const {
+  return form_.batches == config::Batches::join && !is_chained(header_) &&
+         !is_mirrored_from(form_.destination_region, header_.producer_id) &&
+         (is_small(header_) || gains_from_joining(header_, joined_compression_, form_.size_max, form_.request_time));
+}
+
+// The last batch has nothing to be joined with. A small one still gets the ID of the joined batches around it.
+bool MergePlan::should_begin_join() const {
+  return may_join() && (is_small(header_) || !rest_.empty() || following_);
 }
 
 bool MergePlan::needs_rebuild() const {
@@ -148,14 +172,20 @@ void MergePlan::next_record() {
   batch_ = {};
 }
 
-// Whether the current record fits into the batch being written. Sizes are measured before compression, which can add a
-// few bytes, so both limits leave a margin. A full joined batch takes a round trip of its own, so its margin is small.
-// Other batches must be split where release 0.10 splits them, or neither would recognise the other's after a takeover.
-bool MergePlan::fits(const codec::BatchWriter& writer) const {
+// Whether the current record fits into the batch being written. The size is measured before compression, which can add
+// a few bytes. Batches must be split where release 0.10 splits them, or neither would recognise the other's.
+bool MergePlan::fits_rebuilt(const codec::BatchWriter& writer) const {
+  return writer.size() + record_.content_size + added_header_.size() <=
+         std::min<std::size_t>(form_.size_max, 1 << 20) / 4 * 3;
+}
+
+// A full joined batch takes a round trip of its own, so its margin is small.
+bool MergePlan::fits_joined(const codec::BatchWriter& writer) const {
   constexpr std::size_t headers_size = 100;
-  const auto size = writer.size() + record_.content_size + added_header_.size();
-  const auto size_max = std::min<std::size_t>(form_.size_max, 1 << 20);
-  return is_joinable() ? size + headers_size <= size_max / 32 * 31 : size <= size_max / 4 * 3;
+  const auto added = record_.content_size + added_header_.size() + headers_size;
+  const auto size_max = std::min(form_.size_max, joined_size_max) / 32 * 31;
+  return writer.size() + added <= size_max ||
+         (writer.size() + added <= form_.content_size_max && writer.compressed_size_max() + added <= size_max);
 }
 
 // False: the record is untranslatable.
@@ -229,7 +259,7 @@ std::optional<Write> MergePlan::rebuild_records() {
     if (!copy_record(writer)) break;
     offsets_.push_back(record_.offset);
     next_record();
-  } while (reader_ && fits(writer));
+  } while (reader_ && fits_rebuilt(writer));
   if (writer.count() == 0) return std::nullopt;
   const auto batch =
       std::make_shared<std::vector<std::byte>>(codec::finish_rebuild(writer, header_, sequence_at(header_, first)));
@@ -241,7 +271,8 @@ std::size_t MergePlan::joined_size() const {
   constexpr std::size_t growth_max = 4;
   const auto count = static_cast<std::size_t>(header_.record_count);
   const auto each = batch_.size() - sizeof header_ + count * (growth_max + added_header_.size());
-  return std::min({(rest_.size() / batch_.size() + 1) * each, form_.size_max, std::size_t{1} << 20});
+  const auto rest = rest_.size() + (following_ ? following_->records.size() : 0);
+  return std::min({(rest / batch_.size() + 1) * each, form_.size_max, joined_size_max});
 }
 
 // The batch gets its sequence with its label, as one without a producer does.
@@ -254,7 +285,7 @@ std::optional<Write> MergePlan::join_records() {
     if (!copy_record(writer)) break;
     epoch = header_.partition_leader_epoch;
     next_record();
-  } while ((reader_ || (first >= form_.isolated_until && open_joinable_batch())) && fits(writer) &&
+  } while ((reader_ || (first >= form_.isolated_until && open_joinable_batch())) && fits_joined(writer) &&
            record_.offset - first - writer.count() <= INT16_MAX);
   if (writer.count() == 0) return std::nullopt;
   const auto gaps = static_cast<std::int16_t>(position_ - first - writer.count());
@@ -265,7 +296,7 @@ std::optional<Write> MergePlan::join_records() {
 // A batch that cannot be sent is left for next(), so that the records before it still are.
 bool MergePlan::open_joinable_batch() {
   while (!reader_) {
-    if (!find_batch() || !is_joinable() || !is_sendable()) return false;
+    if (!find_batch() || !may_join() || !is_sendable()) return false;
     if (reader_.emplace(batch_).failed()) {
       reader_.reset();
       return false;

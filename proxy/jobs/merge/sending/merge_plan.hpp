@@ -6,6 +6,7 @@
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/copy/reading/write.hpp"
 #include "proxy/jobs/merge/sending/id_translation.hpp"
+#include "proxy/jobs/merge/sending/join_rule.hpp"
 
 namespace proxy {
 
@@ -19,13 +20,10 @@ struct BatchForm {
   mapping::Region destination_region =
       {};  // what a mirror has copied from there keeps its ID, so that it can be left out
   IdTranslation schema_ids = {};
+  std::chrono::nanoseconds request_time = {};  // see gains_from_joining()
+  // Up to so many bytes of records before compression, a joined batch is filled by its compressed size.
+  std::size_t content_size_max = 0;
 };
-
-// From 8 KiB on, a request for each batch costs a broker less than its bytes do. A batch with a mapped ID is never
-// joined, because that ID keeps its records from circulating.
-inline bool can_be_joined(const codec::RecordBatchHeader& header) {
-  return header.size() < 8 << 10 && header.producer_id >= mapping::no_producer_id.value;
-}
 
 // Turns a slice of the source into the batches that a merge sends, one at a time.
 //
@@ -34,11 +32,16 @@ inline bool can_be_joined(const codec::RecordBatchHeader& header) {
 // or some of its records must not be sent: partly compacted, with LogAppendTime, too large, or beginning before the
 // slice.
 //
-// Small batches can be joined instead; see JoinedSpan.
+// Batches can be joined instead; see join_rule.hpp and JoinedSpan.
 class MergePlan {
  public:
   // Patches the slice's batches in place.
   MergePlan(const LogSlice& slice, BatchForm form);
+
+  // Whether a joined batch could be cut short by the end of the slice, and would then cost a request like a full one.
+  bool ends_soon() const;
+  // Goes on with the next slice. Requires ends_soon().
+  void append(const LogSlice& slice, BatchForm form);
 
   // Throws FatalError at a corrupt batch, RetriableError at a mirror's padding, and BlockedError at a record that is
   // too large to be changed. Nothing: all is sent, or the next record is untranslatable().
@@ -56,10 +59,12 @@ class MergePlan {
   std::optional<Write> make_write();
   bool find_batch();
   bool is_sendable() const;
-  bool is_joinable() const;
+  bool may_join() const;
+  bool should_begin_join() const;
   bool needs_rebuild() const;
   void next_record();
-  bool fits(const codec::BatchWriter& writer) const;
+  bool fits_rebuilt(const codec::BatchWriter& writer) const;
+  bool fits_joined(const codec::BatchWriter& writer) const;
   bool translates() const { return form_.schema_ids.is_on() && header_.last_offset() >= translated_from_; }
   bool has_right_ids();
   void open_batch();
@@ -79,9 +84,11 @@ class MergePlan {
   std::uint32_t last_crc_ = 0;
   CommittedFilter filter_;
   std::span<std::byte> rest_;
+  std::optional<kafka::Fetched> following_;    // the slice behind `rest_`
   std::span<std::byte> batch_;                 // the current one; empty: all its records are sent
   codec::RecordBatchHeader header_{};          // as at the source
   bool is_corrupt_ = false;                    // the current batch
+  bool is_joining_ = false;                    // the current batch, while it has a reader
   std::optional<codec::RecordReader> reader_;  // set while the current batch is being rebuilt
   std::vector<std::int64_t> offsets_;          // of the last write's records, if it was rebuilt
   codec::RecordHead record_{};                 // the reader's current record

@@ -17,7 +17,7 @@ BatchForm batch_form(const MergeRoute& route, IdTranslation schema_ids) {
           .schema_ids = std::move(schema_ids)};
 }
 
-MergePlan OutgoingBatches::plan(const LogSlice& slice) {
+BatchForm OutgoingBatches::next_form(const RunPace& pace) {
   filter_.note_fetch();
   const auto find_id = [this](schemas::Use use) {
     const auto id = route_.clusters.translator->find(route_.from.topic, use);
@@ -27,7 +27,11 @@ MergePlan OutgoingBatches::plan(const LogSlice& slice) {
   auto form = batch_form(route_, {route_.settings.translated, find_id});
   form.size_max = std::min(form.size_max, batch_size_max_);
   form.isolated_until = isolated_until_;
-  return {slice, std::move(form)};
+  // The requests of several partitions are in flight together.
+  form.request_time = pace.request_time() / std::max(route_.clusters.senders.use_count() - 1, 1L);
+  constexpr std::size_t content_size_max = 8 << 20;  // which each consumer has to decompress
+  if (route_.settings.keeps_codec) form.content_size_max = std::min(pace.limit().size, content_size_max);
+  return form;
 }
 
 MergePlan OutgoingBatches::plan_whole(const LogSlice& slice) {

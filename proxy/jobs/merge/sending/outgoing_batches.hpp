@@ -2,6 +2,7 @@
 #include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/sending/merge_plan.hpp"
 #include "proxy/jobs/merge/sending/return_filter.hpp"
+#include "proxy/jobs/merge/sending/run_pace.hpp"
 
 namespace proxy {
 
@@ -13,8 +14,9 @@ class OutgoingBatches {
  public:
   OutgoingBatches(const MergeRoute& route, bool is_shifted) : route_(route), is_shifted_(is_shifted), filter_(route) {}
 
-  MergePlan plan(const LogSlice& slice);
-  // Like plan(), but without splitting, joining, translation or the origin header. Searches of the destination use
+  // The form for a slice that was just fetched.
+  BatchForm next_form(const RunPace& pace);
+  // A plan without splitting, joining, translation or the origin header. Searches of the destination use
   // this, because the source's own batches can be matched with every form in which their records may have been sent.
   MergePlan plan_whole(const LogSlice& slice);
   Async<std::optional<Write>> next(MergePlan& plan);

@@ -1,6 +1,8 @@
 #include "proxy/jobs/merge/sending/return_filter.hpp"
 
 #include <fmt/format.h>
+#include "proxy/checks/permissions.hpp"
+#include "proxy/jobs/merge/model/findings.hpp"
 
 namespace proxy {
 namespace {
@@ -36,7 +38,7 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   ways.is_two_way = opposite && opposite->pair == topic_pair_id(route_.settings);
   co_await clusters.source_moves.refresh_unlisted();
   ways.source_record = clusters.source_moves.record_of(route_.from.topic, route_.settings.source_id);
-  co_await refresh_source_positions(clusters);
+  ways.are_merges_known = co_await refresh_source_positions(clusters);
   const CopyStep step{route_.settings.source_id, route_.settings.destination_id};
   ways.ring = co_await find_ring(clusters, route_.from.topic, step);
   if (clusters.is_one_cluster()) co_return ways;
@@ -79,6 +81,13 @@ bool ReturnFilter::is_mirrored_back() const {
 }
 
 Async<Passage> ReturnFilter::passage_of(std::int64_t producer_id) {
+  const auto passage = co_await passage_by_ways(producer_id);
+  const mapping::ProducerId id{producer_id};
+  if (passage == Passage::copied && producer_id < 0) co_await direct_regions_.require_distinct(id, fetched_at_);
+  co_return passage;
+}
+
+Async<Passage> ReturnFilter::passage_by_ways(std::int64_t producer_id) {
   using namespace std::chrono_literals;
   auto& clusters = route_.clusters;
   const bool is_mapped = producer_id < 0;
@@ -117,6 +126,16 @@ Async<Passage> ReturnFilter::passage_of(std::int64_t producer_id) {
         "would circulate. Set {} to skip in both directions, and merge their source into each topic directly",
         route_.to.topic, ways_.is_two_way ? "merged" : "mirrored, and a copy from there is merged",
         clusters.setting("chained")));
+  if (!ways_.are_merges_known)
+    throw FindingError(
+        merge_found::not_permitted,
+        fmt::format("it has records that were merged into the source, and only the topic {} there shows whether they "
+                    "would circulate",
+                    positions_topic_name),
+        fmt::format(
+            "If no ring leads back to this topic, set {} to copy. Otherwise grant Read: {}",
+            clusters.setting("chained"),
+            clusters.source.cluster().grant_advice({{"Read"}, {preflight::topic_resource(positions_topic_name)}})));
   if (ways_.ring) co_await require_ring_member(id);
   co_return Passage::copied;
 }

@@ -30,6 +30,9 @@ class RunPace {
   // One slow response does not make a destination distant.
   Duration round_trip() const { return std::min(round_trips_[0], round_trips_[1]); }
 
+  // About what a small request takes, with the round trip between the replicas.
+  Duration request_time() const { return round_trip() + std::chrono::milliseconds(1); }
+
   // Of a request that is no work for the broker.
   void note_round_trip(Duration duration) { round_trips_ = {round_trips_[1], duration}; }
   void restart() { length_max_ = 1; }

@@ -27,7 +27,7 @@ std::int64_t records_of(const Write& write) {
 }
 
 // Produce carries no leader epoch, and removing a replica raises the epoch under the same leader. A mark with the old
-// one looks truncated. A search of the destination clears that up, so this round trip is only for merges without Read.
+// one looks truncated. A search of the destination clears that up, but only if the batch's ID is known.
 Async<bool> is_in_epoch(LogView destination) {
   try {
     co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
@@ -149,8 +149,7 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
   const OffsetRange span{from, produced.base_offset + records_of(run.back())};
   Stored stored{1, {run.back().to, span.to, destination.leader.epoch}, span.to};
   // A mark with a stale leader epoch looks truncated later, and only a search could show that it is not.
-  if (run.size() == 1 && (!route_.settings.is_readable || !are_ids_named_))
-    stored.is_epoch_known = co_await is_in_epoch(destination);
+  if (run.size() == 1 && !are_ids_named_) stored.is_epoch_known = co_await is_in_epoch(destination);
   if (run.size() > 1) stored = co_await check(run, destination, span);
   is_uncertain_ = false;
   written_at_ = scheduler_.now();
@@ -165,27 +164,20 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
 Async<RunWriter::Stored> RunWriter::check(std::span<const Write> run, LogView destination, OffsetRange span) {
   auto alone_from = span.to;  // where the run begins if nobody else has written into it
   for (const auto& write : run) alone_from -= records_of(write);
-  if (scheduler_.now() >= next_read_at_) {
-    const auto fetch_size = static_cast<std::int32_t>(std::max<std::size_t>(size_of(run), 16 << 10));
-    const auto memory = co_await route_.clusters.context().comparisons.acquire(static_cast<std::size_t>(fetch_size));
-    for (auto from = std::max(alone_from, span.from);; from = span.from) {
-      DestinationScan scan(destination, from, Evidence::ids, schemas::no_parts, fetch_size);
-      scan.extend_to(span.to);
-      std::size_t length = 0;
-      for (; length < run.size(); ++length) {
-        const auto found = co_await scan.find(run[length].batch, stored_ids_[length]);
-        if (found != records_of(run[length])) break;
-      }
-      read_refusal_ = length < run.size() ? scan.obstacle() : "";
-      if (scan.is_denied()) next_read_at_ = scheduler_.now() + 1min;
-      if (!read_refusal_.empty()) break;
-      if (length == run.size() || from == span.from)
-        co_return Stored{length, {length > 0 ? run[length - 1].to : 0, scan.found_to(), scan.found_epoch()}, span.to};
+  const auto fetch_size = static_cast<std::int32_t>(std::max<std::size_t>(size_of(run), 16 << 10));
+  const auto memory = co_await route_.clusters.context().comparisons.acquire(static_cast<std::size_t>(fetch_size));
+  for (auto from = std::max(alone_from, span.from);; from = span.from) {
+    DestinationScan scan(destination, from, Evidence::ids, schemas::no_parts, fetch_size);
+    scan.extend_to(span.to);
+    std::size_t length = 0;
+    for (; length < run.size(); ++length) {
+      const auto found = co_await scan.find(run[length].batch, stored_ids_[length]);
+      if (found != records_of(run[length])) break;
     }
+    if (length < run.size() && !scan.obstacle().empty()) throw RetriableError(scan.obstacle());
+    if (length == run.size() || from == span.from)
+      co_return Stored{length, {length > 0 ? run[length - 1].to : 0, scan.found_to(), scan.found_epoch()}, span.to};
   }
-  co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
-  co_return Stored{
-      alone_from >= span.from ? run.size() : 0, {run.back().to, span.to, destination.leader.epoch}, span.to};
 }
 
 // Waiting for the run in flight is enough to make the position final: the caller of write() records the acknowledgement

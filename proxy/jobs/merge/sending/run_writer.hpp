@@ -39,8 +39,8 @@ class RunWriter {
   Async<Stored> write(std::span<const Write> run, LogView destination, std::int64_t from);
   // Whether the next run must be preceded by a request for the log's end.
   bool has_paused(const DestinationBroker& broker) const;
-  // Why runs are checked only by their number of records. Empty: they are read back.
-  const std::string& read_refusal() const { return read_refusal_; }
+  // Until the response to the run in flight, or for so long.
+  auto await_response(Scheduler::Duration timeout) { return scheduler_.wait(landed_, scheduler_.now() + timeout); }
 
   bool may_send() const { return !is_closing_ && route_.clusters.context().lease().has_value(); }
   bool has_sent() const { return has_sent_; }
@@ -70,8 +70,6 @@ class RunWriter {
   bool is_uncertain_ = false;
   std::vector<std::int64_t> source_ids_, stored_ids_;  // of the prepared batches
   bool are_ids_named_ = false;                         // when the listener was last asked
-  std::string read_refusal_;
-  Scheduler::Time next_read_at_ = Scheduler::Time::min();  // after that refusal
   Signal landed_;
 };
 

@@ -21,10 +21,7 @@ Async<> SchemaWait::look_up(Scheduler::Duration timeout) {
   auto& clusters = route_.clusters;
   const auto& topic = route_.from.topic;
   const auto record = *record_;
-  if (!record.id) {
-    const auto finding = id_in_header(route_, record.offset, record.part);
-    throw FindingError(*finding.type, finding.message, finding.remedy);
-  }
+  if (!record.id) throw FindingError(id_in_header(route_, record.offset, record.part));
   const schemas::Use use{record.part, *record.id};
   const auto obstacle = co_await clusters.translator->look_up(topic, route_.to.topic, use, timeout);
   if (!obstacle) {
@@ -33,7 +30,7 @@ Async<> SchemaWait::look_up(Scheduler::Duration timeout) {
   }
   const auto finding = untranslated_record(route_, record.offset, use, *obstacle);
   if (obstacle->kind == schemas::Obstacle::Kind::unavailable) throw RetriableError(finding.message);
-  throw FindingError(*finding.type, finding.message, finding.remedy);
+  throw FindingError(finding);
 }
 
 }  // namespace proxy

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "proxy/checks/permissions.hpp"
 #include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/merge/model/verdict.hpp"
+#include "proxy/jobs/merge/topics/destination_topic.hpp"
+#include "proxy/jobs/merge/topics/shared_topic.hpp"
 
 namespace proxy {
 
@@ -45,6 +48,39 @@ void require_valid_destination(const MergeClusters& clusters, const std::string&
                     clusters.source_id, source_id_remedy(clusters)));
   if (clusters.config.start.timestamp > clusters.scheduler.timestamp())
     throw BlockedError(clusters.setting("start") + " is in the future: correct it, or wait until then");
+}
+
+Async<std::optional<Finding>> judge_read_access(MergeClusters& clusters, std::string destination) {
+  const auto permissions = co_await clusters.destination.topic_permissions(destination);
+  if (!permissions.lacks(kafka::Permission::read)) co_return std::nullopt;
+  co_return Finding{
+      &merge_found::not_permitted,
+      Severity::problem,
+      {},
+      fmt::format(
+          "not authorized at the destination: Read on topic {}, without which a failure would duplicate records",
+          destination),
+      "Run the merge with the destination's own user, or grant it: " +
+          clusters.destination.cluster().grant_advice({{"Read"}, {preflight::topic_resource(destination)}})};
+}
+
+Async<std::optional<Finding>> judge_compaction(MergeClusters& clusters, const SourceTopic& source,
+                                               const DestinationTopic& destination, kafka::AdminMode mode) {
+  if (destination.config && ends_compaction(*destination.config, source.config)) {
+    if (clusters.accepts(merge_found::ends_compaction)) co_return std::nullopt;
+    co_return Finding{&merge_found::ends_compaction,
+                      Severity::problem,
+                      {},
+                      fmt::format("it is not compacted, but topic {} at the destination is. Ending that compaction "
+                                  "would let the topic grow for ever",
+                                  destination.name),
+                      fmt::format("{}. Or add {}, and give the topic a retention", own_topic_remedy(clusters),
+                                  clusters.accepting(merge_found::ends_compaction))};
+  }
+  if (!is_compacted(destination.config ? *destination.config : source.config)) co_return std::nullopt;
+  const MergeSettings settings{{source.id, destination.id}};
+  const MergeRoute route{clusters, {source.name, 0}, {destination.name, 0}, settings};
+  co_return co_await claim_exclusive(route, Exclusive::keys, mode);
 }
 
 // Why nothing may be written to the topic. Empty: it may.

@@ -106,9 +106,10 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
   const auto& model = *std::ranges::max_element(sources, {}, &SourceTopic::partitions);
   for (const auto& source : sources)
     if (!keeps_as_much(model.config, source.config) || !keeps_as_much(source.config, model.config))
-      throw BlockedError(fmt::format(
-          "topics {} and {} differ in cleanup.policy or retention, so create {} with the settings that it should have",
-          model.name, source.name, destination));
+      throw BlockedError(
+          fmt::format("topics {} and {} differ in cleanup.policy, retention or compaction, so create {} with the "
+                      "settings that it should have",
+                      model.name, source.name, destination));
   auto& client = clusters_.destination;
   auto shape = co_await clusters_.source.topic(model.name, kafka::Freshness::cached);
   shape.leaders.resize(static_cast<std::size_t>(clusters_.config.partitions.value_or(shape.partitions())));
@@ -164,7 +165,9 @@ Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, const kafka::T
                                        DestinationTopic& destination) {
   if (!destination.config || needs.values.empty() || !may_alter(source, destination)) co_return;
   const bool is_created = is_created_by_merge(*destination.config);
-  if (is_created && mode_ != AdminMode::apply) co_return;
+  // Once the source is being merged, a command reports the settings that the topic has, and not those that it will get.
+  const PositionKey first{destination.name, clusters_.source_id, {source.name, 0}};
+  if (is_created && mode_ != AdminMode::apply && clusters_.positions.find(first)) co_return;
   auto retention = settings_to_keep(*destination.config, needs);
   // The needed retention.bytes is a sum, so topics that are merged into each other would raise it without end.
   if (!is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0) {
@@ -172,6 +175,9 @@ Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, const kafka::T
     if (is_fed) retention.erase("retention.bytes");
   }
   if (!retention.empty()) co_await alter(source.name, destination, retention);
+  // That limit is not lowered for another owner's topic.
+  const auto erasure = settings_to_erase(*destination.config, needs);
+  if (is_created && !erasure.empty()) co_await alter(source.name, destination, erasure);
   // A request of its own, because a managed service that refuses the size must still get the retention.
   const std::string key = "max.message.bytes";
   const kafka::Configs size{{key, needs.value(key)}};

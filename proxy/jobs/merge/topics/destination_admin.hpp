@@ -24,7 +24,8 @@ class DestinationAdmin {
 
   Async<kafka::TopicMetadata> create(std::string destination, std::vector<SourceTopic> sources);
   Async<std::int32_t> grow(const SourceTopic& source, const DestinationTopic& destination, std::int32_t needed);
-  // Updates `destination`. With `validate_only`, a taken-over topic gets there the settings that the merge would set.
+  // Updates `destination`. With `validate_only`, a taken-over topic or one that is new to the source gets there the
+  // settings that the merge would set.
   Async<> keep_as_much(const SourceTopic& source, const kafka::TopicConfig& needs, DestinationTopic& destination);
 
   // These suspend and restore segment.ms; see History.

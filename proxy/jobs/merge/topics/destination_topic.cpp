@@ -11,9 +11,27 @@ namespace {
 // needs no further permission, and the merges of all sources see it.
 constexpr const char* own_never = "9223372036854775040";
 
+// A lower value removes records earlier from a compacted topic.
+constexpr std::array compaction_delays{"delete.retention.ms", "min.compaction.lag.ms"};
+constexpr const char* erasure_key = "max.compaction.lag.ms";
+
 std::string retention_text(const kafka::TopicConfig& topic) {
-  return fmt::format("cleanup.policy={} retention.ms={} retention.bytes={}", topic.value("cleanup.policy"),
-                     topic.value("retention.ms"), topic.value("retention.bytes"));
+  auto text = fmt::format("cleanup.policy={} retention.ms={} retention.bytes={}", topic.value("cleanup.policy"),
+                          topic.value("retention.ms"), topic.value("retention.bytes"));
+  for (const auto* key : compaction_delays)
+    if (is_compacted(topic)) text += fmt::format(" {}={}", key, topic.value(key));
+  return text;
+}
+
+bool compacts_earlier(const kafka::TopicConfig& topic, const kafka::TopicConfig& other, const char* key) {
+  return is_compacted(topic) && is_compacted(other) && number_of(topic, key, INT64_MAX) < number_of(other, key, 0);
+}
+
+// A topic that gets a history compacts once that is copied. In a chain, the source can be such a topic too.
+bool erases_later(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  if (!is_compacted(source) || has_history_settings(source) || topic.value(erasure_key) == own_never) return false;
+  return number_of(source, erasure_key, INT64_MAX) <
+         (is_compacted(topic) ? number_of(topic, erasure_key, 0) : INT64_MAX);
 }
 
 }  // namespace
@@ -22,24 +40,37 @@ bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& ot
   const auto is_lower = [&](const std::string& key) {
     return retains_less(key, std::to_string(retention_limit(topic, key)), std::to_string(retention_limit(other, key)));
   };
-  return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes");
+  const auto is_earlier = [&](const char* key) { return compacts_earlier(topic, other, key); };
+  return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes") &&
+         std::ranges::none_of(compaction_delays, is_earlier);
+}
+
+bool ends_compaction(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  return is_created_by_merge(topic) && is_compacted(topic) && !source.values.empty() && !is_compacted(source);
+}
+
+// Brokers refuse a maximum below the minimum.
+kafka::Configs settings_to_erase(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  if (!is_compacted(topic) || !erases_later(topic, source) ||
+      number_of(source, erasure_key, 0) < number_of(topic, "min.compaction.lag.ms", 0))
+    return {};
+  return {{erasure_key, source.value(erasure_key)}};
 }
 
 // A compacted source is kept by unlimited retention. Compaction would remove other sources' records.
 kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   kafka::Configs settings;
-  const bool ends_compaction = is_created_by_merge(topic) && is_compacted(topic) && !is_compacted(source);
-  if (ends_compaction) settings["cleanup.policy"] = "delete";
+  const bool changes_policy = ends_compaction(topic, source);
+  if (changes_policy) settings["cleanup.policy"] = "delete";
   for (const auto* key : {"retention.ms", "retention.bytes"}) {
     const auto own = std::to_string(retention_limit(topic, key)), needed = std::to_string(retention_limit(source, key));
     if (retains_less(key, own, needed))
       settings[key] = needed;
-    else if (ends_compaction)
+    else if (changes_policy)
       settings[key] = own;
   }
-  if (const auto* key = "delete.retention.ms";
-      is_compacted(topic) && is_compacted(source) && number_of(topic, key, INT64_MAX) < number_of(source, key, 0))
-    settings[key] = source.value(key);
+  for (const auto* key : compaction_delays)
+    if (compacts_earlier(topic, source, key)) settings[key] = source.value(key);
   return settings;
 }
 
@@ -83,11 +114,27 @@ kafka::ConfigChanges after_history(const kafka::TopicConfig& source) {
   return changes;
 }
 
-std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+std::vector<std::string> content_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   std::vector<std::string> differences;
   if (!source.values.empty() && !keeps_as_much(topic, source))
     differences.push_back(fmt::format("removes records that the source keeps: it has {}, and needs {}",
                                       retention_text(topic), retention_text(source)));
+  if (erases_later(topic, source))
+    differences.push_back(fmt::format(
+        "keeps values that the source has erased: it has cleanup.policy={0} {1}={2}, and needs compaction with {1}={3}",
+        topic.value("cleanup.policy"), erasure_key, topic.value(erasure_key), source.value(erasure_key)));
+  return differences;
+}
+
+std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  std::vector<std::string> differences;
+  // Another topic's retention is its owner's choice.
+  if (const auto own = retention_limit(topic, "retention.ms"), needed = retention_limit(source, "retention.ms");
+      is_created_by_merge(topic) && needed >= 0 && (own < 0 || own > needed))
+    differences.push_back(fmt::format(
+        "keeps records for longer than this source, because a merge lowers no retention: it has retention.ms={}, and "
+        "the source {}",
+        own, needed));
   if (is_stamped(topic)) differences.emplace_back("has LogAppendTime, which replaces the records' timestamps");
   if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
     differences.emplace_back("has its own compression.type, so its brokers compress batches again");
@@ -121,6 +168,8 @@ void read_configs(MergeSettings& settings, const kafka::TopicConfig& source,
   settings.source_retention = limits(source);
   settings.is_stamped = destination && is_stamped(*destination);
   if (!destination) return;
+  settings.is_destination_compacted = is_compacted(*destination);
+  settings.keeps_codec = destination->value("compression.type") == "producer";
   settings.batch_size_max = static_cast<std::size_t>(number_of(*destination, "max.message.bytes", INT64_MAX));
   settings.destination_retention = limits(*destination);
   const auto lower_default = [&](const std::string& key) {

@@ -10,6 +10,11 @@ bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& ot
 // has created gets another cleanup.policy for that.
 kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 
+// Whether that ends its compaction.
+bool ends_compaction(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
+// The max.compaction.lag.ms with which `topic` erases a value no later than `source`. Empty: it has that, or cannot.
+kafka::Configs settings_to_erase(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
+
 // What a new topic gets beside or instead of the settings of a mirror's copy.
 kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t replicas);
 // The setting that marks it. Mirrors do not copy that.
@@ -24,6 +29,8 @@ bool has_history_settings(const kafka::TopicConfig& topic);
 kafka::ConfigChanges after_history(const kafka::TopicConfig& source);
 
 // Each follows "topic NAME at the destination". `used` is how many of its partitions get the source's.
+// The first are about the records that it has, and the second about their form.
+std::vector<std::string> content_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 std::optional<std::string> partition_difference(std::int32_t partitions, std::int32_t used, std::int32_t source);
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/checks/acceptance.hpp"
 #include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/merge/model/groups.hpp"
 #include "proxy/jobs/merge/model/verdict.hpp"
@@ -37,6 +38,17 @@ Async<Setback> setback_of(Async<> step) {
     setback.delay = error.what();
   }
   co_return setback;
+}
+
+Finding other_content(const MergeClusters& clusters, const std::string& topic, const std::string& difference) {
+  const auto& type = merge_found::keeps_other_records;
+  const Finding problem{
+      &type,
+      Severity::problem,
+      {topic},
+      fmt::format("topic {} at the destination {}", clusters.destination_of(topic), difference),
+      fmt::format("Change that setting there, or add {} if you want the difference", clusters.accepting(type))};
+  return clusters.accepts(type) ? as_accepted(problem) : problem;
 }
 
 }  // namespace
@@ -153,16 +165,25 @@ Async<> MergedTopics::judge_merge(const Selection& selection) {
   for (auto& reading : readings) co_await reading;
   auto lacking = co_await judge_destination_apis(clusters_);
   if (lacking) found.push_back(std::move(*lacking));
-  if (!claim_findings_ && !selection.topics.empty()) {
-    const auto claim = co_await claim_source_id(clusters_, selection, mode_);
-    if (claim && claim->severity == Severity::problem)
-      found.push_back(*claim);
-    else
-      claim_findings_ = claim ? std::vector{*claim} : std::vector<Finding>();
-  }
+  auto obstacle = clusters_.positions.problem();
+  if (!obstacle && !claim_findings_ && !selection.topics.empty()) obstacle = co_await store_identity(selection);
+  if (obstacle) found.push_back(std::move(*obstacle));
   if (claim_findings_) found.insert(found.end(), claim_findings_->begin(), claim_findings_->end());
-  if (auto refused = refused_positions(clusters_)) found.push_back(std::move(*refused));
   found_.publish(findings_, std::move(found));
+}
+
+// Tells the destination of the source and of the merge's group. Returns the problem that keeps the merge from writing.
+Async<std::optional<Finding>> MergedTopics::store_identity(const Selection& selection) {
+  try {
+    const auto claim = co_await claim_source_id(clusters_, selection, mode_);
+    if (claim && claim->severity == Severity::problem) co_return claim;
+    if (mode_ == AdminMode::apply)
+      co_await clusters_.positions.put_group(clusters_.source_id, clusters_.group, clusters_.config.into);
+    claim_findings_ = claim ? std::vector{*claim} : std::vector<Finding>();
+    co_return std::nullopt;
+  } catch (const FindingError& refusal) {
+    co_return Finding{&refusal.type(), Severity::problem, {}, refusal.what()};
+  }
 }
 
 // A source topic that cannot be described does not hold up the others with its destination.
@@ -242,8 +263,28 @@ Async<bool> MergedTopics::is_left_out(const SourceTopic& source) {
   co_return topic.is_left_out();
 }
 
-Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceTopic>& sources) {
+Async<std::vector<SourceTopic>> MergedTopics::without_conflicts(std::vector<SourceTopic> sources,
+                                                                const DestinationTopic& destination) {
+  std::vector<SourceTopic> rest;
+  for (auto& source : sources) {
+    const auto conflict = co_await judge_compaction(clusters_, source, destination, mode_);
+    if (conflict)
+      stop(source.name, *conflict);
+    else
+      rest.push_back(std::move(source));
+  }
+  co_return rest;
+}
+
+Async<> MergedTopics::prepare(const std::string& name, std::vector<SourceTopic> sources) {
   require_valid_destination(clusters_, name, topics_.contains(name));
+  if (std::ranges::none_of(sources,
+                           [this](const SourceTopic& one) { return topics_.at(one.name).settings != nullptr; })) {
+    const auto denial = co_await judge_read_access(clusters_, name);
+    for (const auto& source : sources)
+      if (denial) stop(source.name, *denial);
+    if (denial) co_return;
+  }
   const auto& listed = clusters_.destination.metadata().topics;
   auto target = listed.contains(name) ? listed.at(name) : kafka::TopicMetadata();
   const bool is_planned = target.partitions() == 0 && mode_ == AdminMode::validate_only;
@@ -258,6 +299,8 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
     if (topic.settings) topic.settings->write_block = obstacle;
   }
   if (!obstacle.empty()) throw BlockedError(obstacle);
+  sources = co_await without_conflicts(sources, destination);
+  if (sources.empty()) co_return;
   const auto needed = clusters_.partitions_for(std::ranges::max(sources, {}, &SourceTopic::partitions).partitions);
   if (destination.partitions < needed)
     destination.partitions = co_await admin_.grow(sources.front(), destination, needed);
@@ -285,7 +328,11 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
     std::vector<std::string> differences;
     if (!destination.config)
       differences.emplace_back("may not be described, so its settings are not compared with the source's");
-    if (destination.config && !is_planned) differences = setting_differences(*destination.config, needs);
+    if (destination.config && !is_planned) {
+      differences = setting_differences(*destination.config, needs);
+      for (const auto& difference : content_differences(*destination.config, needs))
+        found_.add(other_content(clusters_, source.name, difference));
+    }
     if (auto difference = partition_difference(destination.partitions, used, source.partitions);
         difference && shortage.empty())
       differences.push_back(std::move(*difference));
@@ -303,13 +350,11 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
 
 Async<> MergedTopics::admit(const SourceTopic& source, const DestinationTopic& destination) {
   co_await admin_.begin_history(source, destination);
-  const auto permissions = co_await clusters_.destination.topic_permissions(destination.name);
   const auto& settings = topics_.at(source.name).settings =
       std::make_shared<MergeSettings>(MergeSettings{{source.id, destination.id}});
   settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
   if (clusters_.translator) clusters_.translator->forget(source.name);
   settings->translated = schemas::translated_parts(clusters_.config, source.name);
-  settings->is_readable = !permissions.lacks(kafka::Permission::read);
 }
 
 Async<> MergedTopics::prepare_with_history(std::string destination, std::vector<SourceTopic> sources) {
@@ -324,16 +369,25 @@ Async<> MergedTopics::prepare_with_history(std::string destination, std::vector<
 }
 
 Async<> MergedTopics::finish() {
-  std::set<std::string> limited;
+  std::set<std::string> changing;
   for (const auto& [name, topic] : topics_)
-    if (topic.settings && topic.settings->destination_retention.bytes >= 0) limited.insert(name);
-  if (!limited.empty()) co_await pass(limited);
+    if (topic.settings &&
+        (topic.settings->destination_retention.bytes >= 0 || admin_.has_history(clusters_.destination_of(name))))
+      changing.insert(name);
   co_await admin_.end_histories();
+  if (!changing.empty()) co_await pass(changing);
 }
 
 void MergedTopics::refuse(const std::string& topic, const std::string& reason) {
   if (!topics_.at(topic).settings) topics_.at(topic).refusal = reason;
   found_.add({&merge_found::not_merged, Severity::problem, {topic}, reason});
+}
+
+void MergedTopics::stop(const std::string& topic, Finding problem) {
+  topics_.at(topic).settings.reset();
+  topics_.at(topic).refusal = problem.explanation();
+  problem.subjects = {topic};
+  found_.add(problem);
 }
 
 std::vector<Finding> MergedTopics::findings() const {

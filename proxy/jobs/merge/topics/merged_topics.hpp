@@ -57,10 +57,15 @@ class MergedTopics {
   Async<bool> is_left_out(const SourceTopic& source);
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
   Async<> add_source(SelectedTopic selected, std::vector<SourceTopic>& sources);
-  Async<> prepare(const std::string& name, const std::vector<SourceTopic>& sources);
+  Async<std::optional<Finding>> store_identity(const Selection& selection);
+  Async<> prepare(const std::string& name, std::vector<SourceTopic> sources);
+  Async<std::vector<SourceTopic>> without_conflicts(std::vector<SourceTopic> sources,
+                                                    const DestinationTopic& destination);
   Async<> admit(const SourceTopic& source, const DestinationTopic& destination);
   Async<> prepare_with_history(std::string destination, std::vector<SourceTopic> sources);
   void refuse(const std::string& topic, const std::string& reason);
+  // Unlike refuse(), this also ends the partitions that run.
+  void stop(const std::string& topic, Finding problem);
 
   MergeClusters& clusters_;
   kafka::AdminMode mode_;

@@ -86,11 +86,7 @@ Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome, const kaf
         details && !details->source_id.empty() && details->source_id != clusters.source_id)
       remedy = fmt::format("This source was last merged as {0}, so set {1} to {0}", details->source_id,
                            clusters.setting("source_id"));
-  return {&merge_found::same_cluster_id,
-          outcome == ClaimOutcome::shares ? Severity::warning : Severity::problem,
-          {},
-          message,
-          remedy};
+  return {&merge_found::same_cluster_id, Severity::problem, {}, message, remedy};
 }
 
 std::optional<Finding> unproved_claim(const MergeClusters& clusters) {
@@ -119,8 +115,8 @@ ClaimOutcome judge_claim(const ClaimFacts& facts) {
     return !facts.has_any_commit && !facts.has_own_position && (facts.is_holders_group || facts.has_cloned_position)
                ? possible_clone
                : holds;
+  if (facts.holder) return second_source;
   const bool has_begun = facts.has_merged || facts.has_own_position;
-  if (facts.holder) return has_begun ? shares : second_source;
   return facts.has_other_position && !has_begun && !facts.has_operator_commit ? second_source
                                                                               : holds;  // release 0.5 claims nothing
 }
@@ -139,8 +135,7 @@ Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection
   auto facts = claim_facts(clusters, selection, *commits);
   // Commands often use another listener than the merge, and harm nothing before that has a position.
   if (mode != kafka::AdminMode::apply) facts.is_holders_group = false;
-  if (mode == kafka::AdminMode::apply && judge_claim(facts) == ClaimOutcome::holds &&
-      clusters.positions.refusal().empty()) {
+  if (mode == kafka::AdminMode::apply && judge_claim(facts) == ClaimOutcome::holds) {
     const SourceClaim own{traits_of(clusters.source.metadata()), clusters.group};
     const auto claim = clusters.positions.claim(clusters.source_id);
     if (!claim) {

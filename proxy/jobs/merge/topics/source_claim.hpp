@@ -16,7 +16,6 @@ struct ClaimFacts {
 
 enum class ClaimOutcome {
   holds,
-  shares,  // with another cluster. It has merged before, and therefore goes on
   second_source,
   possible_clone,
 };

@@ -181,7 +181,7 @@ Async<> UnlistedTopics::note_backlog(SelectedTopic topic) {
 }
 
 Async<> UnlistedTopics::store_deletion(PositionStore::Positions positions) {
-  std::vector<Async<bool>> writes;
+  std::vector<Async<>> writes;
   for (auto& entry : positions) {
     auto& position = entry.second;
     const auto backlog = last_backlog(clusters_, entry.first.source, position);
@@ -192,7 +192,7 @@ Async<> UnlistedTopics::store_deletion(PositionStore::Positions positions) {
     writes.push_back(clusters_.positions.put(entry.first, serialize(position)));
   }
   if (writes.empty()) co_return;
-  co_await gather(std::move(writes));
+  for (auto& write : writes) co_await write;
   co_await clusters_.positions.refresh();
 }
 

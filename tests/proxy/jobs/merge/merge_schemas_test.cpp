@@ -501,27 +501,4 @@ TEST_CASE("check tries both registries") {
   CHECK(pair.check_merge() == Codes{"unreachable"});
 }
 
-TEST_CASE("check notes that two sources without registries must share one") {
-  Registries pair;
-  pair.disconnect();
-  auto& us = pair.add(named("us"));
-  us.create_topic("orders", 1, 1);
-  const bool is_framed = GENERATE(true, false);
-  const auto value = is_framed ? framed(1, "v") : "plain";
-  REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), "eu", value}}));
-  REQUIRE(us.produce("User:admin", orders, {{pair.clock.timestamp(), "us", value}}));
-  CHECK(pair.check_merge().empty());
-  REQUIRE(pair.copy_once(merge_route(pair, us, pair.b)) == 0);
-  CHECK(pair.check_merge() == (is_framed ? Codes{"shared_registry"} : Codes()));
-}
-
-TEST_CASE("check notes two merges of a file unless both translate") {
-  const bool first = GENERATE(true, false), second = GENERATE(true, false);
-  const proxy::preflight::MergeReach earlier{"eu", "eu", {}, false, first, {{"all", "orders"}}};
-  proxy::preflight::MergeReport report;
-  report.reach = {"us", "us", {}, false, second, {{"all", "orders"}, {"other", "other"}}};
-  proxy::preflight::check_shared_registry(earlier, report);
-  CHECK(report.findings.all().size() == (first && second ? 0U : 1U));
-}
-
 }  // namespace standby

@@ -84,7 +84,7 @@ TEST_CASE("a merge continues at imported offsets, and verify judges from there o
   pair.copy_ten(GENERATE("", "recurring"));
   CHECK_THAT(pair.expect_import(0), mentions("orders-0 continues at offset 10") &&
                                         mentions("orders-1 has no stored offset") &&
-                                        mentions("its last records are duplicated"));
+                                        mentions("If it still runs, records are duplicated"));
   pair.expect_exact_merge();
   CHECK_FALSE(pair.status_codes().contains("position_reset"));
   for (int run = 0; run < 2; ++run) {
@@ -94,6 +94,26 @@ TEST_CASE("a merge continues at imported offsets, and verify judges from there o
     pair.a.delete_group(pair.group());  // the destination's copy knows of the import too
   }
   CHECK_THAT(ask(pair, Question::verify, {pair.forth}).output, mentions("not judged: 10 offsets before the imported"));
+}
+
+TEST_CASE("a partition waits if a killed copier has copied beyond its imported offset") {
+  const bool is_stamped = GENERATE(false, true);
+  Replacing pair(is_stamped ? "LogAppendTime" : "CreateTime");
+  pair.copy_ten();
+  pair.copier.copy(orders, 3);
+  pair.expect_import(0);
+  CHECK(pair.status_codes().contains("position_missing"));
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("its imported position is 10"));
+  CHECK(pair.b.log_end(orders) == 13);
+
+  pair.options().earlier_copies = config::EarlierCopies::resume;
+  if (is_stamped) {
+    CHECK(pair.merge_once() == 1);
+    CHECK(pair.has_logged("Offset 13 "));
+    pair.a.commit(pair.group(), orders, 13);
+  }
+  pair.expect_exact_merge();
 }
 
 TEST_CASE_METHOD(Replacing, "check names the import for a copied _schemas, and once for all other partitions") {

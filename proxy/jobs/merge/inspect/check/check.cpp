@@ -6,6 +6,7 @@
 #include "proxy/jobs/merge/inspect/check/group_checks.hpp"
 #include "proxy/jobs/merge/inspect/check/registry_checks.hpp"
 #include "proxy/jobs/merge/inspect/check/rehearsal.hpp"
+#include "proxy/jobs/merge/inspect/check/shared_topics.hpp"
 #include "proxy/jobs/merge/inspect/earlier_copies/obstacles.hpp"
 #include "proxy/jobs/merge/inspect/earlier_copies/start_rules.hpp"
 #include "proxy/jobs/merge/model/partition_findings.hpp"
@@ -24,9 +25,9 @@ Async<> require_topic_acls(MergeClusters& clusters, std::string topic, MissingAc
   const auto target = clusters.destination_of(topic);
   const auto writing = co_await permissions_to_own(clusters.destination, at_destination, target);
   const auto resource = topic_resource(target);
-  at_destination.require({Severity::problem, "to write the records", {create, write}}, resource, writing);
-  at_destination.require({Severity::warning, "to check runs, and to avoid duplicates after a failure", {read}},
-                         resource, writing);
+  at_destination.require(
+      {Severity::problem, "to write the records, and to find them after a failure", {create, read, write}}, resource,
+      writing);
   if (clusters.config.alter_topics == config::AlterTopics::all)
     at_destination.require({Severity::warning,
                             "to raise the topics' partition counts and limits to the source's",
@@ -42,7 +43,7 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
   for (auto& check : checks) co_await check;
   const auto keeping = co_await permissions_to_own(clusters.destination, at_destination, positions_topic_name);
   using kafka::Permission;
-  at_destination.require({clusters.translator ? Severity::problem : Severity::warning,
+  at_destination.require({Severity::problem,
                           "to keep positions at the destination",
                           {Permission::create, Permission::read, Permission::write}},
                          topic_resource(positions_topic_name), keeping);
@@ -61,7 +62,7 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
   at_destination.report(clusters.destination, report);
 }
 
-// Only a merge with schema registries cannot do without the topic. Other checks report a missing ACL or API.
+// Other checks report a missing ACL or API.
 Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
   auto& destination = clusters.destination;
   const auto permissions = co_await destination.topic_permissions(positions_topic_name);
@@ -72,7 +73,7 @@ Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
   } catch (const kafka::Error& error) {
     if (error.code() == kafka::Code::no_response) throw;
     if (error.is_authorization_failure() || error.code() == kafka::Code::unsupported_api) co_return;
-    report.add(found::own_topic_refused, clusters.translator ? Severity::problem : Severity::warning, {},
+    report.add(found::own_topic_refused, Severity::problem, {},
                fmt::format("the destination refuses the topic {}, which keeps a copy of the merge's positions: {}",
                            topic.name(), error.what()),
                fmt::format("Create it yourself, with `{} --create --topic {} --partitions 1 --config "
@@ -85,7 +86,7 @@ Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
 Selection ready_topics(const CopyReport& report) {
   auto selection = report.selection;
   for (const auto& finding : report.findings.all())
-    if (finding.severity != Severity::warning)
+    if (finding.severity != Severity::warning && !finding.is(merge_found::keeps_other_records))
       std::erase_if(selection.topics, [&](const SelectedTopic& topic) {
         return finding.subjects.empty() || finding.subjects.contains(topic.name);
       });
@@ -134,7 +135,9 @@ Async<> check_merged_topics(MergeClusters& clusters, MergeReport& report) {
   // A pattern that matches no topic is only a warning, because a running merge waits for topics to be created.
   if (!report.selection.unmatched.empty())
     report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
-  for (auto& finding : topics.findings()) report.findings.add(std::move(finding));
+  // check_merge_acls() names a missing ACL with one command for all topics.
+  for (auto& finding : topics.findings())
+    if (!finding.is(merge_found::not_permitted)) report.findings.add(std::move(finding));
   // A past loss keeps no topic from being merged.
   for (auto finding : topics.unlisted().findings()) {
     if (is_loss(finding)) finding.severity = Severity::warning;
@@ -142,6 +145,8 @@ Async<> check_merged_topics(MergeClusters& clusters, MergeReport& report) {
   }
   for (const auto& [name, topic] : topics.topics()) {
     if (!topic.is_left_out()) report.reach.destinations[name] = clusters.destination_of(name);
+    if (topic.settings && topic.settings->is_destination_compacted)
+      note_exclusive(clusters, Exclusive::keys, name, report.reach);
     if (!topic.delay.empty()) report.add(found::unchecked, Severity::failure, {name}, topic.delay);
     if (is_repartition_topic(name) && !clusters.names_literally(name))
       report.add(merge_found::repartition_topic, Severity::warning, {name},
@@ -151,15 +156,11 @@ Async<> check_merged_topics(MergeClusters& clusters, MergeReport& report) {
   }
 }
 
-void note_source(const MergeClusters& clusters, const Selection& selection, MergeReach& reach) {
+void note_source(const MergeClusters& clusters, MergeReach& reach) {
   reach.name = clusters.config.name;
   reach.source_id = clusters.source_id;
   reach.has_groups = !clusters.config.groups.empty();
   for (const auto& broker : clusters.source.metadata().brokers) reach.brokers.insert(to_string(broker.second));
-  for (const auto& topic : selection.topics)
-    for (const auto& entry :
-         clusters.positions.of_partition(clusters.destination_of(topic.name), {topic.name, 0}, topic.id))
-      reach.has_begun = reach.has_begun || entry.first.source_id == clusters.source_id;
 }
 
 }  // namespace
@@ -177,7 +178,7 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     co_await check_coordinator(source, clusters->group, report);
     co_await check_merged_topics(*clusters, report);
     co_await check_record_formats(source, report);
-    note_source(*clusters, report.selection, report.reach);
+    note_source(*clusters, report.reach);
     co_await check_merge_acls(*clusters, report);
     if (positions == Positions::left_to_merge) co_return report;
     co_await check_positions_topic(*clusters, report);
@@ -200,9 +201,8 @@ void check_distinct_sources(const MergeReach& earlier, MergeReport& report) {
   if (own.source_id.empty() || own.source_id != earlier.source_id || std::ranges::any_of(own.brokers, is_shared) ||
       report.findings.has(merge_found::same_cluster_id))
     return;
-  const bool is_stopped = !own.has_begun || !earlier.has_begun;
   report.add(
-      merge_found::same_cluster_id, is_stopped ? Severity::problem : Severity::warning, {},
+      merge_found::same_cluster_id, Severity::problem, {},
       fmt::format("merge {} reads from other brokers with the same id {}, so the two would get the same producer IDs",
                   earlier.name, own.source_id),
       "Give each a `source_id` of its own");

@@ -1,6 +1,7 @@
 #pragma once
 #include "config/types/merge.hpp"
 #include "proxy/jobs/copy/preflight/checks.hpp"
+#include "proxy/jobs/merge/model/position_store.hpp"
 
 namespace proxy::preflight {
 
@@ -9,11 +10,11 @@ struct MergeReach {
   std::string name;
   std::string source_id = {};
   std::set<std::string> brokers = {};  // of the source, as they advertise themselves
-  bool has_begun = false;
-  bool translates_schemas = false;
-  // The source's topics whose values are translated or begin like ids, by the topics that they are merged into.
-  std::map<std::string, std::string> schema_topics = {};
-  std::map<std::string, std::string> destinations = {};  // of the topics that it merges
+  // For each destination topic whose keys or schema ids the source needs for itself: its problem if another source has
+  // them first. Nothing: it does not wait then.
+  std::map<std::pair<std::string, Exclusive>, std::optional<Finding>> exclusives = {};
+  std::set<std::pair<std::string, Exclusive>> claims = {};  // those of them that it has already
+  std::map<std::string, std::string> destinations = {};     // of the topics that it merges
   bool has_groups = false;
 };
 

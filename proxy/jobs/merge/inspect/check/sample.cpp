@@ -66,8 +66,10 @@ bool has_only_longs(const LogSlice& slice, schemas::Part part) {
 
 std::int64_t count_small_batches(const LogSlice& slice, std::int64_t offsets) {
   const auto batches = committed_batches(slice);
-  const auto small = std::ranges::count_if(
-      batches, [](auto batch) { return can_be_joined(codec::load<codec::RecordBatchHeader>(batch)); });
+  const auto small = std::ranges::count_if(batches, [](auto batch) {
+    const auto header = codec::load<codec::RecordBatchHeader>(batch);
+    return is_small(header) && !is_chained(header);
+  });
   if (5 * small < 4 * std::ssize(batches)) return 0;
   return offsets / std::max<std::int64_t>((slice.to - slice.from) / std::ssize(batches), 1);
 }

@@ -25,7 +25,6 @@ Async<Extent> extent_of(kafka::Client& cluster, TopicPartition partition) {
   co_return Extent{start, std::min(stable, end), end};
 }
 
-// Some services do not report permissions, so a Fetch at the log's end tells whether the topic may be read.
 Async<SearchedTopic> describe_searched(kafka::Client& cluster, std::string name) {
   const auto& listed = cluster.metadata().topics;
   std::vector<Async<Extent>> pending;
@@ -34,21 +33,16 @@ Async<SearchedTopic> describe_searched(kafka::Client& cluster, std::string name)
     pending.push_back(extent_of(cluster, partition));
   SearchedTopic topic{name};
   topic.partitions = co_await gather(std::move(pending));
-  if (!topic.has_records()) co_return topic;
-  topic.config = co_await config_of(cluster, name);
-  const TopicPartition first{name, 0};
-  const kafka::FetchRequest request{topic.partitions.front().end, kafka::FetchMode::uncommitted, 1 << 10};
-  try {
-    co_await cluster.read(first, request);
-  } catch (const kafka::Error& error) {
-    if (!error.is_authorization_failure()) throw;
-    topic.is_readable = false;
-  }
+  if (topic.has_records()) topic.config = co_await config_of(cluster, name);
   co_return topic;
 }
 
+bool is_to_begin(const SurveyedPartition& partition) {
+  return (!partition.position() || partition.is_imported()) && partition.has_destination;
+}
+
 bool has_records_to_begin(const SurveyedPartition& partition) {
-  return !partition.position() && partition.has_destination && partition.start() < partition.stable_end;
+  return is_to_begin(partition) && first_unsent(partition) < partition.stable_end;
 }
 
 // Whether a partition without a copy may find its proof in the copies of one that has begun already.
@@ -58,7 +52,7 @@ bool needs_begun_partitions(const Partitions& all) {
   for (const auto& partition : all)
     if (partition.position()) begun.insert(partition.from.topic);
   return std::ranges::any_of(all, [&](const SurveyedPartition& one) {
-    return has_records_to_begin(one) && begun.contains(one.from.topic) &&
+    return !one.position() && has_records_to_begin(one) && begun.contains(one.from.topic) &&
            !would_copies_show(one, evidence.at(one.from.topic));
   });
 }
@@ -76,28 +70,6 @@ Async<Semaphore::Permit> reserve_for_first_start(MergeClusters& clusters, std::s
 }
 
 }  // namespace
-
-Async<std::optional<Finding>> find_unreadable_destination(MergeClusters& clusters) {
-  const kafka::Group group{clusters.group};
-  const auto commits = co_await clusters.source.group_offsets(group);
-  if (!commits->empty()) co_return std::nullopt;
-  const auto selection = select_topics(clusters.config, "", clusters.source.metadata(), {});
-  std::map<std::string, Async<SearchedTopic>> pending;
-  for (const auto& source : selection.topics)
-    if (const auto name = clusters.destination_of(source.name);
-        !pending.contains(name) && std::ranges::count(clusters.positions.source_ids(name), clusters.source_id) == 0)
-      pending[name] = describe_searched(clusters.destination, name);
-  for (auto& entry : pending) {
-    const auto topic = co_await entry.second;
-    if (topic.is_readable || (topic.config && is_created_by_merge(*topic.config))) continue;
-    for (const auto& selected : selection.topics) {
-      if (clusters.destination_of(selected.name) != topic.name) continue;
-      const auto source = co_await describe_searched(clusters.source, selected.name);
-      if (source.has_records()) co_return unreadable_destination(clusters, topic.name, Severity::problem);
-    }
-  }
-  co_return std::nullopt;
-}
 
 CopySearch::CopySearch(MergeClusters& clusters, const std::string& destination)
     : clusters_(clusters), topic_{destination} {
@@ -135,21 +107,18 @@ std::optional<Finding> CopySearch::progress() const {
                   clusters_.setting("earlier_copies"))};
 }
 
-Async<> CopySearch::run(Coalesced<std::optional<Finding>>& unreadable) {
+Async<> CopySearch::run() {
   const auto choice = clusters_.config.earlier_copies;
   const bool looks = choice != EarlierCopies::none && clusters_.config.start.kind != config::Start::Kind::latest;
-  auto describing = describe_searched(clusters_.destination, topic_.name);
-  std::optional<Finding> obstacle;
-  if (looks) obstacle = co_await unreadable();
-  topic_ = co_await describing;
+  topic_ = co_await describe_searched(clusters_.destination, topic_.name);
   bool is_foreign = co_await may_be_foreign_table();
-  if (obstacle || (!is_foreign && (!looks || (!topic_.has_records() && choice == EarlierCopies::ask)))) {
-    for_all_ = Beginning{{}, obstacle};
+  if (!is_foreign && (!looks || (!topic_.has_records() && choice == EarlierCopies::ask))) {
+    for_all_ = Beginning();
     co_return;
   }
   auto all = co_await survey_sources();
   Verdicts verdicts;
-  if (looks && topic_.has_records() && topic_.is_readable) verdicts = co_await compare(all);
+  if (looks && topic_.has_records()) verdicts = co_await compare(all);
   if (choice == EarlierCopies::resume && clusters_.translator) co_await verify_schemas(clusters_, all, verdicts);
   std::optional<Authors> authors;
   if (!verdicts.empty()) authors = co_await authors_of(clusters_, all);
@@ -158,7 +127,7 @@ Async<> CopySearch::run(Coalesced<std::optional<Finding>>& unreadable) {
     const auto found = std::ranges::find(verdicts, partition.from, &PartitionVerdict::source);
     const auto* verdict = found == verdicts.end() ? nullptr : &*found;
     is_foreign = is_foreign && !partition.position() && !(verdict && verdict->last_copy);
-    if (partition.position() || !partition.has_destination) continue;
+    if (!is_to_begin(partition)) continue;
     beginnings_[partition.from] = {};
     const PartitionVerdict uncompared{partition.from, partition.to};
     try {
@@ -209,10 +178,11 @@ Async<> CopySearch::decide(const SurveyedPartition& partition, const PartitionVe
   if (!verdict.failure.empty()) throw RetriableError(verdict.failure);
   if (partition.to.partition >= std::ssize(topic_.partitions)) throw RetriableError("the destination has grown");
   const auto extent = topic_.partitions[static_cast<std::size_t>(partition.to.partition)];
-  if (!topic_.is_readable) {
-    if (resumes || extent.start < extent.end)
-      beginning.finding =
-          unreadable_destination(clusters_, topic_.name, resumes ? Severity::problem : Severity::warning);
+  if (partition.is_imported()) {
+    if (verdict.counts.last_found >= *partition.position()) {
+      const CopyEvidence evidence{siblings, true, extent.start > 0};
+      beginning = after_import(route, *partition.position(), verdict, propose_position(partition, verdict, evidence));
+    }
   } else if (resumes) {
     CopyEvidence evidence{siblings, topic_.has_records(), extent.start > 0};
     if (evidence.has_deleted)
@@ -242,16 +212,7 @@ Async<bool> CopySearch::may_be_foreign_table() {
   if (!settings) settings = co_await config_of(clusters_.source, selection_.topics.front().name);
   if (!settings || !is_compacted(*settings) || (topic_.config && is_created_by_merge(*settings))) co_return false;
   co_await clusters_.positions.refresh();
-  if (!clusters_.positions.sources_of(topic_.name, destination_id_).empty()) co_return false;
-  // Clients of a listener write with mapped producer IDs too. So such IDs are taken for a merge's only if the positions
-  // topic, which would have shown that merge, cannot be used.
-  if (clusters_.positions.refusal().empty() || !topic_.is_readable) co_return true;
-  for (TopicPartition partition{topic_.name}; const auto& extent : topic_.partitions) {
-    const auto first = co_await header_at(clusters_.destination, partition, extent.start);
-    if (first && first->producer_id < mapping::no_producer_id.value) co_return false;
-    ++partition.partition;
-  }
-  co_return true;
+  co_return clusters_.positions.sources_of(topic_.name, destination_id_).empty();
 }
 
 }  // namespace proxy::inspect

@@ -10,16 +10,12 @@ struct HasBegun : RetriableError {
   HasBegun() : RetriableError("another instance has just begun the partition") {}
 };
 
-// The problem that keeps a merge from starting at all: its group has no commit, and it may not read a destination that
-// another tool can have filled. All topics wait, because the first commit of any would let the others start too.
-Async<std::optional<Finding>> find_unreadable_destination(MergeClusters& clusters);
-
-// One search of a destination topic, for all partitions without a position that are merged into it.
+// One search of a destination topic, for all partitions without a position, or with an imported one, that go into it.
 class CopySearch {
  public:
   CopySearch(MergeClusters& clusters, const std::string& destination);
 
-  Async<> run(Coalesced<std::optional<Finding>>& unreadable);
+  Async<> run();
   // Whether both topics are those of this search.
   bool covers(const MergeRoute& route) const;
   // After run(). Throws RetriableError if the partition needs another search.

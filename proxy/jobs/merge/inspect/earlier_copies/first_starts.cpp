@@ -27,7 +27,7 @@ Async<Beginning> FirstStarts::find(const MergeRoute& route) {
 Async<> FirstStarts::run(Entry& entry) {
   const auto logging = log_progress(entry);
   try {
-    co_await entry.search.run(unreadable_);
+    co_await entry.search.run();
     const auto now = clusters_.scheduler.now();
     entry.expires_at = now + std::max<Scheduler::Duration>(100 * (now - entry.began_at), patience);
     entry.finished.set({});

@@ -28,8 +28,6 @@ class FirstStarts {
   Async<> log_progress(const Entry& entry);
 
   MergeClusters& clusters_;
-  Coalesced<std::optional<Finding>> unreadable_{clusters_.scheduler,
-                                                [this] { return find_unreadable_destination(clusters_); }};
   std::multimap<std::string, std::shared_ptr<Entry>> entries_;
 };
 

@@ -14,6 +14,7 @@ class Obstacles {
   const std::map<TopicPartition, std::int64_t>& beginnings() const { return beginnings_; }
 
  private:
+  Async<> try_move(const SurveyedPartition& partition);
   Async<> try_first_start(const SurveyedPartition& partition);
 
   MergeClusters& clusters_;

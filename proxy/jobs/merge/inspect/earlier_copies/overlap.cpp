@@ -37,18 +37,20 @@ struct Period {
 };
 
 std::size_t offsets_of(const SurveyedPartition& partition) {
-  return static_cast<std::size_t>(partition.stable_end - partition.start());
+  return static_cast<std::size_t>(partition.stable_end - first_unsent(partition));
 }
 
 // Reads the source into a filter, and the destination against it. The filter also lets records pass that the source
 // lacks. So those are collected, and looked for in the source's slices with fitting timestamps.
 class OverlapSearch {
  public:
+  // It seeks one in `sampling` of the source's contents.
   OverlapSearch(Resources& resources, const SearchedTopic& topic, const Authors& authors, std::size_t memory,
-                std::size_t offsets)
+                std::size_t offsets, std::uint64_t sampling)
       : resources_(resources),
         topic_(topic),
         authors_(authors),
+        sampling_(sampling),
         words_max_(words_for(memory)),
         slice_length_(std::max<std::int64_t>(static_cast<std::int64_t>(offsets / 1024), 1 << 16)),
         filter_(std::min(words_max_, 4 * offsets)),
@@ -61,10 +63,10 @@ class OverlapSearch {
   Async<bool> run(std::span<const SurveyedPartition> sources, std::set<std::int32_t> places) {
     translated_ = translated_in_any(sources);
     for (const auto& source : sources)
-      for (auto from = source.start(); from < source.stable_end; from += slice_length_)
+      for (auto from = first_unsent(source); from < source.stable_end; from += slice_length_)
         slices_.push_back({&source, from, std::min(from + slice_length_, source.stable_end)});
     const Visitor add = [this](Slice& slice, const HashedRecord& record) {
-      filter_.add(record.key_and_value);
+      if (is_sought(record)) filter_.add(record.key_and_value);
       for (auto* period : {&slice.period, &period_}) period->add({record.timestamp, record.timestamp});
     };
     std::list<Async<>> readings;
@@ -88,6 +90,10 @@ class OverlapSearch {
 
   static std::uint64_t dated(const HashedRecord& record) {
     return hash_pair(record.key_and_value, static_cast<std::uint64_t>(record.timestamp));
+  }
+
+  bool is_sought(const HashedRecord& record) const {
+    return sampling_ == 1 || hash_pair(record.key_and_value, 1) % sampling_ == 0;
   }
 
   Async<> read_source(Slice& slice, const Visitor& visit) {
@@ -155,7 +161,7 @@ class OverlapSearch {
     if (!hash_records(batch, translated_, records_)) may_overlap_ = true;
     for (const auto& record : records_) {
       const auto period = has_own_time ? period_ : Period{record.timestamp, record.timestamp};
-      if (!period.meets(period_) || !filter_.may_have(record.key_and_value)) continue;
+      if (!period.meets(period_) || !is_sought(record) || !filter_.may_have(record.key_and_value)) continue;
       candidates_.push_back(has_own_time ? record.key_and_value : dated(record));
       candidates_period_.add(period);
     }
@@ -182,6 +188,7 @@ class OverlapSearch {
   MergeClusters& clusters_ = resources_.clusters;
   const SearchedTopic& topic_;
   const Authors& authors_;
+  const std::uint64_t sampling_;
   const std::size_t words_max_;
   const std::int64_t slice_length_;
   ContentFilter filter_;
@@ -197,30 +204,40 @@ class OverlapSearch {
 }  // namespace
 
 // Partitions share a filter while it has room. A source that fits into one is looked for in all partitions. Otherwise
-// each is looked for where it goes now and under its own number, and any find leads to the comparison of all.
+// each is looked for where it goes now and under its own number, and then a sample of all in every partition, because
+// reading every partition for each filter would take quadratic time. Any find leads to the comparison of all.
 Async<bool> may_overlap(Resources& resources, Partitions sources, const SearchedTopic& topic, std::size_t memory) {
   const auto authors = co_await authors_of(resources.clusters, sources);
   std::ranges::stable_sort(sources, {}, &SurveyedPartition::to);
+  std::set<std::int32_t> filled;
+  for (std::int32_t place = 0; const auto& extent : topic.partitions) {
+    if (extent.start < extent.end) filled.insert(place);
+    ++place;
+  }
+  const auto capacity = 2 * OverlapSearch::words_for(memory);
+  std::size_t all_offsets = 0;
+  bool is_incomplete = false;
   for (std::span<const SurveyedPartition> rest = sources; !rest.empty();) {
     std::set<std::int32_t> places;
     std::size_t count = 0, offsets = 0;
     do {
       places.insert({rest[count].to.partition, rest[count].from.partition});
       offsets += offsets_of(rest[count++]);
-    } while (count < rest.size() && (rest[count].to == rest[count - 1].to ||
-                                     offsets + offsets_of(rest[count]) <= 2 * OverlapSearch::words_for(memory)));
-    std::set<std::int32_t> filled;
-    for (std::int32_t place = 0; const auto& extent : topic.partitions) {
-      if (extent.start < extent.end && (count == sources.size() || places.contains(place))) filled.insert(place);
-      ++place;
-    }
+    } while (count < rest.size() &&
+             (rest[count].to == rest[count - 1].to || offsets + offsets_of(rest[count]) <= capacity));
+    all_offsets += offsets;
+    auto searched = filled;
+    std::erase_if(searched, [&](std::int32_t place) { return count < sources.size() && !places.contains(place); });
+    is_incomplete = is_incomplete || searched != filled;
     const auto round = std::exchange(rest, rest.subspan(count)).first(count);
-    if (filled.empty()) continue;
-    OverlapSearch search(resources, topic, authors, memory, offsets);
-    const bool has_found = co_await search.run(round, filled);
+    if (searched.empty()) continue;
+    OverlapSearch search(resources, topic, authors, memory, offsets, 1);
+    const bool has_found = co_await search.run(round, searched);
     if (has_found) co_return true;
   }
-  co_return false;
+  if (!is_incomplete) co_return false;
+  OverlapSearch search(resources, topic, authors, memory, all_offsets, all_offsets / capacity + 1);
+  co_return co_await search.run(sources, filled);
 }
 
 }  // namespace proxy::inspect

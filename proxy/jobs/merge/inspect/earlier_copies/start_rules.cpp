@@ -66,18 +66,26 @@ Beginning continue_at(const MergeRoute& route, const Proposal& proposal) {
                            fmt::format("{}. {}", none_remedy(route.clusters), choice_of_offsets(route, proposal)))};
 }
 
-Finding unreadable_destination(const MergeClusters& clusters, const std::string& topic, Severity severity) {
-  const auto cause = fmt::format(
-      "the merge may not read topic {} at the destination, so it cannot look there for earlier copies", topic);
-  if (severity == Severity::warning)
-    return {&merge_found::not_searched,
-            severity,
-            {},
-            cause + ". Any such records are stored twice",
-            "Grant Read on that topic, and run `mirrorpid verify`"};
-  return without_position(
-      "and " + cause, fmt::format("Grant Read on that topic. Or, if this source was never copied there, set {} to none",
-                                  clusters.setting("earlier_copies")));
+// The imported offset loses nothing. So the partition skips records only for copies that have their own timestamps.
+Beginning after_import(const MergeRoute& route, std::int64_t imported, const PartitionVerdict& found,
+                       const Proposal& proposal) {
+  const auto& clusters = route.clusters;
+  const bool is_proved = proposal.basis == Proposal::Basis::proof && !found.last_copy->is_stamped;
+  if (is_proved && clusters.config.earlier_copies == config::EarlierCopies::resume) return {proposal.offset};
+  const Proposal choice{Proposal::Basis::guess, found.counts.last_found + 1, {}, imported, true};
+  const auto way = is_proved
+                       ? fmt::format("If the copier was killed, set {} to continue: the merge then begins after them",
+                                     clusters.setting("earlier_copies"))
+                       : choice_between(route, choice);
+  return {{},
+          Finding{&merge_found::position_missing,
+                  Severity::problem,
+                  {},
+                  fmt::format("its imported position is {}, but topic {} at the destination has records that equal its "
+                              "later ones, up to its offset {}",
+                              imported, route.to.topic, found.counts.last_found),
+                  fmt::format("If the copier has stopped cleanly, set {} to none. {}",
+                              clusters.setting("earlier_copies"), way)}};
 }
 
 Finding foreign_table(const MergeClusters& clusters, const std::string& topic) {

@@ -12,8 +12,10 @@ Findings with_one_import(const MergeClusters& clusters, const Findings& findings
 // For `continue`. Throws RetriableError while an open transaction leaves the offset undecided.
 Beginning continue_at(const MergeRoute& route, const Proposal& proposal);
 
-// A problem makes the partition wait.
-Finding unreadable_destination(const MergeClusters& clusters, const std::string& topic, Severity severity);
+// For a partition that has equal records behind its imported position.
+Beginning after_import(const MergeRoute& route, std::int64_t imported, const PartitionVerdict& found,
+                       const Proposal& proposal);
+
 Finding foreign_table(const MergeClusters& clusters, const std::string& topic);
 
 }  // namespace proxy::inspect

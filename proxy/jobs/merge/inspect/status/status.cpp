@@ -51,6 +51,10 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
     lag.behind_ms = std::max<std::int64_t>(clusters.scheduler.timestamp() - waiting->timestamp, 0);
   else if (std::max(next, partition.stable_end) >= partition.end)
     lag.behind_ms = 0;
+  if (const auto open = find_transaction(clusters, partition); open && !lag.behind_ms) {
+    lag.behind_ms = std::max<std::int64_t>(clusters.scheduler.timestamp() - open->since, 0);
+    lag.is_held = true;
+  }
 
   const auto route = partition.route(clusters);
   if (auto lost = loss_finding(clusters, partition)) state.findings.push_back(std::move(*lost));
@@ -87,8 +91,7 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
 
 void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto explains = [&](const Finding& one) {
-    return one.severity == Severity::problem && one.subjects.contains(topic.name) && !is_loss(one) &&
-           !one.is(merge_found::open_transaction);
+    return stops_records(one) && one.subjects.contains(topic.name) && !one.is(merge_found::open_transaction);
   };
   if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
     findings.add(merge_found::not_running, Severity::problem, {topic.name},
@@ -97,7 +100,8 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto is_hold = [&](const Finding& one) {
     return one.is(merge_found::open_transaction) && one.subjects.contains(topic.name);
   };
-  if (!topic.behind_ms() && std::ranges::none_of(findings.all(), is_hold))
+  const bool is_held = !topic.behind_ms() || std::ranges::any_of(topic.partitions, &PartitionLag::is_held);
+  if (is_held && std::ranges::none_of(findings.all(), is_hold))
     findings.add(merge_found::open_transaction, Severity::warning, {topic.name},
                  "records in and after an open transaction are merged when it ends");
   if (const auto doubts = topic.doubts(); doubts > 0)
@@ -170,7 +174,8 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
     if (status.topics.empty() || status.topics.back().name != partition.from.topic)
       status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
     status.topics.back().partitions.push_back(state.lag);
-    if (partition.is_being_merged && state.lag.behind_ms > std::chrono::milliseconds(stall_limit).count())
+    if (partition.is_being_merged && !state.lag.is_held &&
+        state.lag.behind_ms > std::chrono::milliseconds(stall_limit).count())
       overdue[partition.from] = state.lag.position.value_or(-1);
     for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));
   }

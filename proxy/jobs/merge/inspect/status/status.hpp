@@ -9,8 +9,10 @@ struct PartitionLag {
   std::optional<std::int64_t> position;  // nothing: it has not begun
   std::int64_t source_end = 0;
   std::int64_t offsets = 0;
-  std::optional<std::int64_t> behind_ms;  // the age of the first record that waits. Nothing: a transaction hides it
+  // The age of the first record that waits, or for how long a transaction has held it back. Nothing: that is unknown.
+  std::optional<std::int64_t> behind_ms;
   std::uint64_t doubts = 0;
+  bool is_held = false;  // all is merged up to an open transaction that the merge has seen
 };
 
 struct MergedTopicStatus {

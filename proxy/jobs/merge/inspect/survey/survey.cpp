@@ -209,12 +209,16 @@ schemas::Parts translated_in_any(std::span<const SurveyedPartition> partitions) 
   return parts;
 }
 
-std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
+std::optional<OpenTransaction> find_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
   if (partition.stable_end >= partition.end || !partition.position()) return std::nullopt;
-  const auto route = partition.route(clusters);
-  const auto stored = clusters.positions.find(route.key());
+  const auto stored = clusters.positions.find(partition.route(clusters).key());
   if (!stored || !stored->transaction || stored->transaction->offset != partition.stable_end) return std::nullopt;
-  return long_transaction(route, *stored->transaction);
+  return stored->transaction;
+}
+
+std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
+  const auto open = find_transaction(clusters, partition);
+  return open ? long_transaction(partition.route(clusters), *open) : std::nullopt;
 }
 
 Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition) {

@@ -24,6 +24,9 @@ struct SurveyedPartition {
   }
   // Where it would begin without a position and without earlier copies.
   std::int64_t start() const { return choice.outdated ? log_start : first_offset; }
+  // Whether `import offsets` has set the position, and no merge has begun there yet.
+  bool is_imported() const { return choice.position && choice.position->commit.is_imported; }
+
   // Whether a merge's commit in its present group has that position.
   bool is_committed() const {
     const auto& known = choice.position;
@@ -61,7 +64,8 @@ Async<> add_commits_without_destination(MergeClusters& clusters, std::span<Surve
 // The parts whose schema ids a comparison leaves out. A stored record is hashed before its topic is known.
 schemas::Parts translated_in_any(std::span<const SurveyedPartition> partitions);
 
-// The problem, if merges have seen a transaction hold back the partition for too long.
+// The transaction that merges have seen hold back the partition, and the problem if that has been too long.
+std::optional<OpenTransaction> find_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
 std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
 
 // What the source has deleted before it was merged, also since the last commit.

@@ -129,9 +129,13 @@ Proposal propose_position(const SurveyedPartition& partition, const PartitionVer
 }
 
 std::string choice_of_offsets(const MergeRoute& route, const Proposal& proposal) {
+  return "If a copier has stored its offsets, stop it and run `mirrorpid import offsets` with the merge's file or "
+         "options. " +
+         choice_between(route, proposal);
+}
+
+std::string choice_between(const MergeRoute& route, const Proposal& proposal) {
   return fmt::format(
-      "If a copier has stored its offsets, stop it and run `mirrorpid import offsets` with the merge's file or "
-      "options. "
       "Otherwise stop the merge, and choose an offset. Offset {} {}, and {} loses nothing but can repeat records: {}",
       proposal.offset, proposal.can_repeat ? "can lose or repeat records" : "repeats nothing but can lose records",
       proposal.safe_offset, route.reset_command("--to-offset OFFSET"));

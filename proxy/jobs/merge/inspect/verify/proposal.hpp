@@ -48,6 +48,7 @@ Proposal propose_position(const SurveyedPartition& partition, const PartitionVer
 
 // The ways out of a doubt, each with its cost.
 std::string choice_of_offsets(const MergeRoute& route, const Proposal& proposal);
+std::string choice_between(const MergeRoute& route, const Proposal& proposal);  // without the import
 // When to import offsets, when to choose `continue`, and when `none`.
 std::string earlier_copies_remedy(const MergeClusters& clusters);
 std::string none_remedy(const MergeClusters& clusters);

@@ -65,7 +65,7 @@ Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client
   UnlistedTopics unlisted(*clusters, kafka::AdminMode::validate_only);
   co_await unlisted.review(selection);
   MergeVerification result{{.unlisted = unlisted.names()}};
-  if (auto refused = refused_positions(*clusters)) result.findings.add(std::move(*refused));
+  if (auto refused = clusters->positions.problem()) result.findings.add(std::move(*refused));
   auto partitions = co_await survey(*clusters, selection, result, NewTopics::awaited);
   for (const auto& topic : selection.topics) {
     if (!result.left_out.contains(topic.name)) continue;

@@ -25,8 +25,17 @@ TopicPartition partition_of(const Finding& finding) {
   return {*finding.subjects.begin(), static_cast<std::int32_t>(number_after(finding.message, "partition "))};
 }
 
+bool awaits_operator(const Finding& finding) {
+  return finding.severity == proxy::Severity::problem &&
+         (lacks_position(finding) || finding.is(found::position_inferred) || finding.is(found::position_reset));
+}
+
 bool is_ok(const std::vector<PartitionVerdict>& verdicts) {
   return std::ranges::all_of(verdicts, [](const PartitionVerdict& one) { return one.differences() == 0; });
+}
+
+bool explains_failure(const Finding& finding) {
+  return (finding.severity == proxy::Severity::problem && !finding.is(found::not_running)) || finding.is(found::doubts);
 }
 
 // One file has all sites.
@@ -89,11 +98,10 @@ bool MergeAudit::consult() {
   for (int round = 0; round < 6; ++round) {
     world_.run_for(site_.route.merge->session_timeout + 2s);
     const auto status = ask_status(world_, site_.route);
-    const auto verdicts = verify();
+    const auto verdicts = ask_verify(world_, site_.route);
     hub_.ledger.count(*hub_.destination);
     judge(status, has_succeeded == true);
-    require(has_succeeded != false || std::ranges::any_of(status.findings.all(), lacks_position) ||
-                std::ranges::any_of(status.findings.all(), is_loss),
+    require(has_succeeded != false || std::ranges::any_of(status.findings.all(), explains_failure),
             "a merge fails without a reason");
     require(verdicts.size() == hub_.partitions_of(site_).size(), "verify leaves out partitions");
     for (const auto& verdict : verdicts) judge(verdict, is_ok(verdicts));
@@ -139,7 +147,8 @@ bool MergeAudit::merge_as_service() {
   };
   // Without pipelining a distant backlog can take long, so the limit counts from the last time that the lag shrank.
   auto least_lag = std::numeric_limits<double>::max();
-  for (int seconds = 0; !is_level() && metrics.sum_if_any("merge_findings", "position_missing") == 0; ++seconds) {
+  const auto waits = [&] { return std::ranges::any_of(site_.instances[0]->status().findings, awaits_operator); };
+  for (int seconds = 0; !is_level() && !waits(); ++seconds) {
     if (const auto lag = metrics.sum("merge_lag_offsets");
         metrics.sum("merge_partitions", "copying") == partitions && lag < least_lag) {
       least_lag = lag;
@@ -151,9 +160,13 @@ bool MergeAudit::merge_as_service() {
   }
   ++world_.counts["metrics compared"];
   if (is_level()) {
-    const bool has_loss = std::ranges::any_of(site_.instances[0]->status().findings, is_loss);
-    require((metrics.sum("merge_problem") == 1) == has_loss &&
-                (metrics.sum_if_any("merge_findings", "problem") > 0) == has_loss,
+    const auto findings = site_.instances[0]->status().findings;
+    const bool has_loss = std::ranges::any_of(findings, is_loss);
+    const bool has_problem = has_loss || std::ranges::any_of(findings, [](const Finding& one) {
+                               return one.is(found::keeps_other_records) && !one.is_accepted;
+                             });
+    require((metrics.sum("merge_problem") == 1) == has_problem &&
+                (metrics.sum_if_any("merge_findings", "problem") > 0) == has_problem,
             "the metrics have the wrong verdict");
     const bool is_alone = hub_.happened.empty();
     const auto unexplained = static_cast<double>(hub_.merged_size() - size_before) - metrics.sum("merge_records_total");
@@ -186,14 +199,15 @@ bool MergeAudit::is_true(const Finding& finding) const {
   if (finding.is(found::source_truncated)) return has(source_moves, source_election);
   if (finding.is(found::destination_truncated)) return has(destination_moves, unclean_election, destination_recreated);
   if (finding.is(found::position_reset) || finding.is(found::foreign_group)) return hub_.has_resets(site_);
+  // A source that fails just after its topic was recreated does not show which came first.
+  if (finding.is(found::records_deleted) && has_words(finding.message, "while the source was out of reach"))
+    return has(source_recreated);
   if (finding.is(found::records_deleted)) return has(source_deletes) || (has(source_compacted) && has(long_outage));
   if (finding.is(found::run_damaged)) return has(gateway, unclean_election, destination_recreated);
-  if (finding.is(found::runs_unchecked))
-    return hub_.handicap == &because::no_read || has(unclean_election, destination_recreated);
+  if (finding.is(found::keeps_other_records)) return has(source_compacted);
   if (finding.is(found::topics_differ)) {
     const auto settings = hub_.destination->topic_config(merged).overrides;
-    return settings.contains("compression.type") || settings.contains("message.timestamp.type") ||
-           has(source_compacted, source_grows);
+    return settings.contains("compression.type") || settings.contains("message.timestamp.type") || has(source_grows);
   }
   // A listener cannot tell a salt that it has not stored yet from one that has expired.
   const bool may_lack_salt = !site_.route.maps_ids && hub_.are_sites_twins;
@@ -244,8 +258,14 @@ void MergeAudit::judge(const MergeStatus& status, bool has_caught_up) {
 // The other remedies only lead to `verify`, or prevent the next time.
 bool MergeAudit::follow(const Finding& finding) {
   if (lacks_position(finding)) without_position_.insert(partition_of(finding));
-  if (finding.is(found::run_damaged) && has_words(finding.remedy, "pipelining to off"))
-    site_.route.merge->pipelining = false;
+  if (finding.is(found::run_damaged) && has_words(finding.remedy, "pipelining to off")) hub_.sends_runs = false;
+  const bool is_problem = finding.severity == proxy::Severity::problem;
+  if (is_problem && (finding.is(found::position_inferred) || finding.is(found::keeps_other_records))) {
+    world_.happen(fmt::format("remedy: accept {}", finding.type->code));
+    require(has_words(finding.text(), fmt::format("--accept {}", finding.type->code)), "no way on: " + finding.text());
+    site_.route.merge->accepted.insert(finding.type->code);
+  }
+  if (is_problem && finding.is(found::position_reset)) follow_reset(finding.text(), partition_of(finding));
   if (is_loss(finding) && has_words(finding.remedy, "--to-current")) {
     world_.happen("remedy: accept the loss");
     const auto partition = partition_of(finding);
@@ -253,24 +273,10 @@ bool MergeAudit::follow(const Finding& finding) {
                std::max(site_.cluster().committed(hub_.group(), partition), site_.cluster().log_start(partition)));
     site_.unaccepted_expiry = {};
   }
-  return is_loss(finding) || lacks_position(finding) || has_words(finding.remedy, "Start the merge");
+  return is_problem;
 }
 
 // ---- verify
-
-std::vector<PartitionVerdict> MergeAudit::verify() {
-  const auto denial = deny(mirror_user, Acl::Operation::read, merged);
-  try {
-    auto verdicts = ask_verify(world_, site_.route);
-    require(!hub_.destination->acls().contains(denial), "verify has a verdict without reading the destination");
-    return verdicts;
-  } catch (const std::runtime_error& error) {
-    if (!has_words(error.what(), "--allow-principal User:mirror --operation Read --topic all")) throw;
-  }
-  world_.happen("remedy: grant Read");
-  hub_.destination->remove_acl(denial);
-  return ask_verify(world_, site_.route);
-}
 
 void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
   auto truth = hub_.ledger.truth_of(site_.name, verdict.source);

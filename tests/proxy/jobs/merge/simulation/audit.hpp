@@ -33,7 +33,6 @@ class MergeAudit {
   void judge_missing_position(const TopicPartition& partition);
   void judge(const proxy::inspect::MergeStatus& status, bool has_caught_up);
   void judge(const proxy::inspect::PartitionVerdict& verdict, bool has_passed);
-  std::vector<proxy::inspect::PartitionVerdict> verify();
   // Each returns whether the merge has to run.
   bool follow(const proxy::Finding& finding);
   bool follow(const std::string& remedy, const TopicPartition& partition);

@@ -4,7 +4,6 @@
 // The exceptions to "exactly once" in docs/merge.md.
 namespace standby::because {
 
-inline constexpr Cause no_read{"a merge that may not read the destination was interrupted", true};
 inline constexpr Cause unnamed_ids{"a merge was interrupted whose proxy does not name its IDs", true};
 inline constexpr Cause gateway{"a gateway has damaged a run", true};
 inline constexpr Cause cut_run{"a write has crossed an unclean election", true};

@@ -48,7 +48,7 @@ class Happening {
       case Event::group_expires: return expire_group();
       case Event::unclean_election: return elect_at_destination();
       case Event::source_election: return elect_at_source();
-      case Event::gateway: hub_.damaged_runs = 3; return;
+      case Event::gateway: return damage_runs();
       case Event::quota: return lower_quota();
       case Event::source_moves: return move_source();
       case Event::destination_moves: return move_destination();
@@ -119,12 +119,26 @@ class Happening {
     expire_group();
   }
 
+  // With the defaults, a gateway can only do what the everyday faults do.
+  void start_runs() {
+    hub_.sends_runs = true;
+    hub_.kill_instances(site_);
+    site_.instances[0] = hub_.start_with_faults(site_);
+    world_.run_for(20s);
+  }
+
+  void damage_runs() {
+    if (!hub_.sends_runs && world_.one_in(2)) start_runs();
+    hub_.damaged_runs = 3;
+  }
+
   void lower_quota() {
     world_.happen("lowered quota");
+    if (!hub_.sends_runs && world_.one_in(2)) start_runs();
     hub_.write_burst();
     hub_.write_burst();
     world_.run_for(world_.clock.between(0ms, 50ms));
-    ledger_.excuse(Harm::doubled, because::quota, hub_.uncommitted(&site_));
+    if (hub_.sends_runs) ledger_.excuse(Harm::doubled, because::quota, hub_.uncommitted(&site_));
     for (const auto pause : {world_.clock.between(1s, 25s), memory::Duration()}) {
       for (const auto& instance : site_.instances)
         if (instance) instance->faults->run_pause = pause;
@@ -287,9 +301,12 @@ class Happening {
     hub_.truncations.push_back({target_.partition, former_end, destination_.log_end(target_)});
     lose_at_destination(ends_at(destination_));
     if (hub_.moves() > 0) excuse_search_by_content(hub_.uncommitted());
+    // Marks are thinned out until the partition notices, so it can go back further than its commit shows now.
     for (const auto& site : hub_.sites)
       if (site.happened.contains(Event::source_id_changes))
-        ledger_.excuse(Harm::doubled, because::former_id, hub_.uncommitted(&site));
+        ledger_.excuse(Harm::doubled, because::former_id, [&](const Record& record) {
+          return record.site == site.name && record.log.partition.partition % hub_.folded_to == target_.partition;
+        });
     for (int left = world_.draw(2) * 120; left > 0; --left) hub_.write_as_other(target_);
     // The leader stays the same, and Produce has no leader epoch, so a merge learns of the election only by its next
     // write.

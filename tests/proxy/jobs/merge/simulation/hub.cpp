@@ -15,11 +15,6 @@ namespace {
 constexpr const char* month_ms = "2592000000";  // outlasts the outages
 constexpr const char* state_topic = "__mirror_state";
 
-const Cause* draw_handicap(World& world) {
-  if (!world.one_in(6)) return nullptr;
-  return world.one_in(2) ? &because::no_read : &because::unnamed_ids;
-}
-
 std::string as_text(const mapping::Bytes& bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
@@ -29,13 +24,12 @@ std::string as_text(const mapping::Bytes& bytes) {
 Hub::Hub(World& its_world, std::vector<std::string> groups)
     : world(its_world),
       following_groups(std::move(groups)),
-      handicap(draw_handicap(world)),
+      handicap(world.one_in(12) ? &because::unnamed_ids : nullptr),
       configs_{{"min.insync.replicas", "2"}, {"retention.ms", month_ms}} {
   if (following_groups.empty() && world.one_in(2)) topics.emplace_back("web");
   if (world.one_in(6)) configs_["compression.type"] = "gzip";
   if (world.one_in(6)) configs_["message.timestamp.type"] = "LogAppendTime";
-  set_destination(add_cluster({.name = "b", .has_authorizer = handicap == &because::no_read}));
-  if (handicap == &because::no_read) destination->add_acl(deny(mirror_user, Acl::Operation::read, merged));
+  set_destination(add_cluster({.name = "b", .has_authorizer = world.one_in(12)}));
   create_merged_topic();
   add_site('a');
   if (following_groups.empty()) add_site('c');
@@ -80,7 +74,6 @@ void Hub::connect(Site& site, Cluster& source, mapping::Region region) {
   for (auto& one : sites)
     for (const auto& other : sites)
       if (&other != &one) std::ranges::copy(other.ids, std::back_inserter(one.route.merge->other_source_ids));
-  if (handicap == &because::no_read) route.merge->earlier_copies = config::EarlierCopies::none;
   site.region = region;
   store_state(site);
 }
@@ -117,9 +110,10 @@ void Hub::set_destination(Cluster& cluster) {
 }
 
 Route Hub::in_some_form(Route route) {
-  if (!changes_form_) return route;
+  route.merge->pipelining = sends_runs;
+  if (!changes_form_ && !sends_runs) return route;
   constexpr std::array header_names{"", "", "origin", "from"};
-  route.merge->batches = world.one_in(3) ? config::Batches::keep : config::Batches::join;
+  route.merge->batches = world.one_in(sends_runs ? 4 : 2) ? config::Batches::join : config::Batches::keep;
   route.merge->origin_header = header_names.at(static_cast<std::size_t>(world.draw(header_names.size())));
   if (world.one_in(4)) route.merge->name += "-copy";  // of the file
   if (world.one_in(4)) route.skew = world.clock.between(0s, 4min) - 2min;
@@ -178,7 +172,7 @@ void Hub::write_burst() {
     const auto length = world.one_in(5) ? 3 : 1;
     codec::BatchOptions options{id, static_cast<std::int16_t>(id < 0 ? -1 : 0), id < 0 ? -1 : sequences_[id]};
     options.compression = static_cast<codec::Compression>(world.one_in(4) ? 1 + world.draw(4) : 0);
-    const std::string value(world.one_in(60) ? 9000 : 1, 'v');  // large batches are not joined
+    const std::string value(world.one_in(60) ? 9000 : 1, 'v');  // not all large batches are joined
     sequences_[id] += length;
     const auto timestamp = world.clock.timestamp() - (id == 2 ? 300'000 : 0);  // that producer's clock is slow
     for (const auto& site : sites) {

@@ -101,13 +101,14 @@ class Hub {
   const bool has_other_writers = following_groups.empty() || world.one_in(3);
   const bool are_sites_twins = !world.one_in(4);  // otherwise only the partitions of one site have equal records
   const bool has_chained = world.one_in(3);       // the sources have records that were merged into them
-  const Cause* const handicap;                    // null, or why its merges cannot search the destination
+  const Cause* const handicap;                    // null, or why its merges cannot find their batches
   Ledger ledger{world, folded_to};
   Cluster* destination = nullptr;
   std::vector<std::string> topics{"orders"};
   std::multiset<Event> happened;
   std::vector<Truncation> truncations;
-  int damaged_runs = 0;  // how many more runs are to lose or swap a batch
+  bool sends_runs = world.one_in(8);  // its processes have `pipelining: on`
+  int damaged_runs = 0;               // how many more runs are to lose or swap a batch
   bool has_misdirected = false;
   std::deque<Site> sites;
   std::vector<std::unique_ptr<MirrorProcess>> forgotten;
@@ -115,7 +116,7 @@ class Hub {
  private:
   void store_state(const Site& site);
 
-  const bool changes_form_ = !world.one_in(3);                      // its merges join batches or add a header
+  const bool changes_form_ = world.one_in(3);                       // its merges keep batches or add a header
   kafka::Configs configs_;                                          // of the merged topic
   std::map<std::pair<char, TopicPartition>, std::int64_t> resets_;  // the last offset that an operator has set
   std::map<std::int64_t, std::int32_t> sequences_;                  // by producer

@@ -123,8 +123,8 @@ class HubMishap {
     require(world_.copy_once(route) == 0 && size_of("both") == 2, "a commit of the present position has done harm");
     require(world_.verify(route) == 0, "verify fails for an exact copy");
     source_.commit(fmt::format("mirrorpid-merge-{}-both", destination_.id()), {"first", 0}, 0);
-    require(world_.copy_once(route) == 0 && ask_verify(world_, route).at(0).counts.doubled == 1,
-            "verify overlooks a duplicate");
+    require(world_.copy_once(route) == 1, "--once succeeds although it has repeated a record");
+    require(ask_verify(world_, route).at(0).counts.doubled == 1, "verify overlooks a duplicate");
   }
 
   void change_partitions() {

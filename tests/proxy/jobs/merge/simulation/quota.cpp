@@ -14,7 +14,8 @@ class ThrottledMerge {
     route_.merge->name = "throttled";
     route_.merge->topics = {topic};
     route_.maps_ids = !world.one_in(3);
-    route_.merge->batches = world.one_in(4) ? config::Batches::join : config::Batches::keep;
+    route_.merge->pipelining = !world.one_in(3);
+    if (route_.merge->pipelining && !world.one_in(4)) route_.merge->batches = config::Batches::keep;
   }
 
   void run() {

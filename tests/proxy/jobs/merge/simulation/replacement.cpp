@@ -34,7 +34,11 @@ class Replacement {
     // The manual says that `ask` cannot recognise changed values.
     if (copier_.changes_values || world_.one_in(2)) route_.merge->earlier_copies = config::EarlierCopies::resume;
     for (int round = 0; follow_status(); ++round) require(round < 2, "the remedies after a copier do not help");
-    require(world_.copy_once(route_) == 0, "the merge fails after a copier");
+    // Repeating one partition frees the copier's records, which can equal the other's if they have no time of their
+    // own.
+    const bool may_wait = is_stamped_ && recurrence_ > 0 && std::ranges::any_of(logs_, &Log::may_repeat);
+    require(world_.copy_once(route_) == 0 || (may_wait && follow_status() && world_.copy_once(route_) == 0),
+            "the merge fails after a copier");
     for (auto& log : logs_) judge(log);
   }
 
@@ -111,9 +115,8 @@ class Replacement {
     require(exit_code == 0 || has_words(importer.text(), "no_offsets"), "the import of a copier's offsets is refused");
     if (exit_code != 0) return;
     world_.happen("copier: offsets imported");
-    for (auto& log : logs_)
-      log.may_repeat =
-          copier_.has_unstored(log.partition) && has_words(importer.text(), "its last records are duplicated");
+    // The manual says that the search cannot recognise changed values.
+    for (auto& log : logs_) log.may_repeat = copier_.has_unstored(log.partition) && copier_.changes_values;
   }
 
   // Either offset of a choice, or the only one.
