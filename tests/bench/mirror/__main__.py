@@ -9,6 +9,7 @@ import time
 from functools import partial
 
 from tests.bench.mirror import (
+    backlog_loads,
     cutover_load,
     distant_merge_loads,
     fast_source_load,
@@ -20,16 +21,14 @@ from tests.bench.mirror import (
     hub_loads,
     import_load,
     joining_load,
-    keyed_load,
     live_loads,
     merge_load,
     partition_loads,
     record_loads,
-    small_batch_load,
     verify_load,
 )
 from tests.bench.mirror.cluster import VERSION, DistantCluster
-from tests.bench.mirror.harness import HEADER, Copy, Harness
+from tests.bench.mirror.harness import HEADER, Choice, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
 from tests.end_to_end import kafka
 from tests.support import mirrorpid
@@ -40,20 +39,14 @@ LOADS = {
     "loopback-100k": partial(record_loads.loopback, partitions=20, batch_records=100, size=1000),
     "loopback-single": partial(record_loads.loopback, partitions=1, batch_records=1, size=100),
     "merge": merge_load.merge,
-    "merge-single": partial(small_batch_load.interleaved, round_trip=0),
-    "merge-single-1ms": partial(small_batch_load.interleaved, round_trip=0.001),
-    **{f"merge-keyed-{count}": partial(keyed_load.keyed, batch_records=count) for count in (1, 5, 20)},
-    "merge-keyed-5-lz4": partial(keyed_load.keyed, batch_records=5, codec="lz4"),
+    "merge-backlogs": backlog_loads.backlogs,
     "merge-fast-source": fast_source_load.fast_source,
     "merge-live": partial(
         live_loads.live,
         traffic=live_loads.FEW_PARTITIONS,
-        join_target="0.6 of the cheaper peer with its defaults, and at most 15 ms more in the median",
-        keep_target="the cost of MirrorMaker 2",
+        target="0.6 of the cheaper peer with its defaults, and at most 15 ms more in the median",
     ),
-    "merge-live-500": partial(
-        live_loads.live, traffic=live_loads.MANY_PARTITIONS, join_target="0.8 of the cheaper peer"
-    ),
+    "merge-live-500": partial(live_loads.live, traffic=live_loads.MANY_PARTITIONS, target="0.8 of the cheaper peer"),
     "merge-distant": distant_merge_loads.distant,
     "verify-1": partial(verify_load.plain, partitions=1),
     "verify-6": partial(verify_load.plain, partitions=6),
@@ -108,8 +101,15 @@ def _parse_arguments() -> argparse.Namespace:
         type=_pattern,
         default=".*",
         metavar="PATTERN",
-        help="in `merge`, `merge-single*`, `merge-keyed-*`, `merge-live*` and `merge-fast-source`, "
+        help="in `merge`, `merge-backlogs`, `merge-live*` and `merge-fast-source`, "
         "only the programs whose whole name in the table matches",
+    )
+    parser.add_argument(
+        "--shapes",
+        type=_pattern,
+        default="",
+        metavar="PATTERN",
+        help="in `merge-backlogs`, only the backlogs whose name in the table contains a match",
     )
     parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")
     parser.add_argument("--timeout", type=float, default=90, help="seconds for each measurement (default: 90)")
@@ -140,7 +140,8 @@ def main() -> int:
     source, destination = DistantCluster(round_trip=0.060), DistantCluster(round_trip=0.002)
     kafka.start_all([source, destination])
     with contextlib.closing(source), contextlib.closing(destination):
-        bench = Harness(source, destination, arguments.scale, arguments.timeout, arguments.rounds, arguments.programs)
+        choice = Choice(arguments.programs, arguments.shapes)
+        bench = Harness(source, destination, arguments.scale, arguments.timeout, arguments.rounds, choice)
         if not arguments.without_mirror_maker:
             _add_mirror_maker(bench)
         record_loads.warm_up(bench)

@@ -38,6 +38,15 @@ class Route:
     destination: str
 
 
+def add_relayed_listener(properties: dict[str, object], name: str, relay_port: int, listener_port: int) -> None:
+    for key, addition in (
+        ("listeners", f"://127.0.0.1:{listener_port}"),
+        ("advertised.listeners", f"://127.0.0.1:{relay_port}"),
+        ("listener.security.protocol.map", ":PLAINTEXT"),
+    ):
+        properties[key] = f"{properties[key]},{name}{addition}"
+
+
 class JitCluster(kafka.Cluster):
     """Unlike the tests' brokers, these have the full JIT, a large heap and log segments of the usual size."""
 
@@ -84,10 +93,8 @@ class DistantCluster(JitCluster):
     def _properties(self, node: int) -> dict[str, object]:
         properties = super()._properties(node)
         delayed = {"RELAYED": self._relayed_ports[node], "FAR": self._far_ports[node]}
-        for name, (relay_port, listener_port) in delayed.items():
-            properties["listeners"] += f",{name}://127.0.0.1:{listener_port}"
-            properties["advertised.listeners"] += f",{name}://127.0.0.1:{relay_port}"
-            properties["listener.security.protocol.map"] += f",{name}:PLAINTEXT"
+        for name, pair in delayed.items():
+            add_relayed_listener(properties, name, *pair)
         if len(self.nodes) > 1:
             properties["default.replication.factor"] = len(self.nodes)
             properties["inter.broker.listener.name"] = "RELAYED" if self._round_trip else "PLAINTEXT"

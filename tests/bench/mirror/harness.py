@@ -41,6 +41,14 @@ class Copy:
         return amount / (self.seconds - self.startup)
 
 
+@dataclasses.dataclass(frozen=True)
+class Choice:
+    """The patterns of --programs and --shapes."""
+
+    programs: re.Pattern[str]
+    shapes: re.Pattern[str]
+
+
 class Harness:
     def __init__(
         self,
@@ -49,7 +57,7 @@ class Harness:
         scale: float,
         timeout: float,
         rounds: int,
-        programs: re.Pattern[str],
+        choice: Choice,
     ) -> None:
         self.source = source
         self.destination = destination
@@ -61,14 +69,17 @@ class Harness:
         self.rounds = rounds
         self._scale = scale
         self._timeout = timeout
-        self._programs = programs
+        self._choice = choice
 
     def chosen(self, programs: Sequence[Program]) -> list[Program]:
         """Those that --programs names."""
-        chosen = [program for program in programs if self._programs.fullmatch(program.name)]
+        chosen = [program for program in programs if self._choice.programs.fullmatch(program.name)]
         if not chosen:
             raise LookupError(f"--programs matches none of: {' | '.join(program.name for program in programs)}")
         return chosen
+
+    def has_shape(self, name: str) -> bool:
+        return self._choice.shapes.search(name) is not None
 
     def scaled(self, count: int) -> int:
         return max(1, round(count * self._scale))

@@ -25,7 +25,7 @@ _WARM_UP_SECONDS, _SETTLE_SECONDS, _COST_SECONDS, _DELAY_SECONDS = 100, 4, 10, 4
 _LAG_SECONDS_MAX = 0.5  # of traffic, for a copier that keeps up
 _RATE_TOLERANCE = 0.1
 _CHECKED_BATCHES = 1000
-_PATIENT = "mirrorpid, join, linger 100 ms"
+_PATIENT = "mirrorpid, linger 100 ms"
 _PARTS = ("copier", "source", "destination")
 _serials = itertools.count()
 
@@ -148,20 +148,20 @@ class _Run:
 
 
 def _programs(bench: Harness) -> list[_Program]:
-    programs: list[_Program] = [_NoCopier(), *mergers.join_and_keep("merged.")]
-    programs.append(mergers.OneFile(_PATIENT, "merged.", mirrorpid.program(), batches="join", linger="100ms"))
+    programs: list[_Program] = [_NoCopier()]
+    programs += [mergers.OneFile(name, "merged.", program) for name, program in mergers.releases().items()]
+    programs.append(mergers.OneFile(_PATIENT, "merged.", mirrorpid.program(), linger="100ms"))
     for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
         programs += [DefaultMirrorMaker(worker), DefaultMirrorMaker(worker, linger_ms=20)]
     return bench.chosen([*programs, Loop(), Loop("linger 20 ms", linger="20ms")])
 
 
 def _warm_up_seconds(programs: list[_Program]) -> dict[_Program, float]:
-    """Only MirrorMaker's own connector warms its JVM up, so it gets half of the time. `join` and `keep` share the rest,
-    because they take different paths through the brokers."""
+    """Only MirrorMaker's own connector warms its JVM up, so it gets half of the time."""
     connectors = [program for program in programs if isinstance(program, DefaultMirrorMaker)][:1]
-    by_mode = {program.keys["batches"]: program for program in programs[::-1] if isinstance(program, mergers.OneFile)}
-    groups = [group for group in (connectors, list(by_mode.values())) if group] or [programs[-1:]]
-    return {program: _WARM_UP_SECONDS / len(groups) / len(group) for group in groups for program in group}
+    merges = [program for program in programs if isinstance(program, mergers.OneFile)][:1]
+    chosen: list[_Program] = [*connectors, *merges] or programs[-1:]
+    return dict.fromkeys(chosen, _WARM_UP_SECONDS / len(chosen))
 
 
 def _describe(figures: Figures) -> str:
@@ -175,7 +175,7 @@ def _describe(figures: Figures) -> str:
     return "; ".join(texts)
 
 
-def live(bench: Harness, load: str, traffic: Traffic, join_target: str, keep_target: str = "") -> None:
+def live(bench: Harness, load: str, traffic: Traffic, target: str) -> None:
     programs = _programs(bench)
     samples: dict[str, list[Figures]] = {program.name: [] for program in programs}
     source, destination = MeteredCluster(nodes=1), MeteredCluster(nodes=3)
@@ -190,9 +190,9 @@ def live(bench: Harness, load: str, traffic: Traffic, join_target: str, keep_tar
                     figures = _Run(bench, source, destination, traffic, program).measure()
                     samples[program.name].append(figures)
                     print(f"round {number + 1}, {program.name}: {_describe(figures)}", file=sys.stderr)
-    targets = {"mirrorpid, join": join_target, "mirrorpid, keep": keep_target}
     for name, runs in samples.items():
         if runs:
             # One whole run, because the medians of its parts would not add up.
             run = sorted(runs, key=lambda figures: figures["total"])[(len(runs) - 1) // 2]
-            bench.row(load, name, _describe(run), targets.get(name, ""), Copy(seconds=run["seconds"], cpu=run["cpu"]))
+            window = Copy(seconds=run["seconds"], cpu=run["cpu"])
+            bench.row(load, name, _describe(run), "" if name == _PATIENT else target, window)

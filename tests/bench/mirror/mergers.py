@@ -9,7 +9,6 @@ import subprocess
 from collections.abc import Iterator
 
 from tests.bench.mirror.cluster import Route, Topics
-from tests.bench.mirror.harness import megabytes
 from tests.bench.mirror.mirrors import Mirror, Mirrorpid
 from tests.support import kafka_wire, mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
@@ -52,9 +51,6 @@ class Merger(Mirror):
 
     def peak_rss_bytes(self) -> int:
         return sum(part.peak_rss_bytes() for part in self._parts)
-
-    def describe_memory(self) -> str:
-        return " + ".join(megabytes(part.peak_rss_bytes()) for part in reversed(self._parts))
 
     def _start(self, *arguments: object) -> Process:
         part = Mirrorpid()
@@ -132,44 +128,9 @@ def releases() -> dict[str, pathlib.Path]:
     return {Mirrorpid.name: mirrorpid.program(), **({"0.10": pathlib.Path(given)} if given else {})}
 
 
-def join_and_keep(prefix: str) -> list[OneFile]:
-    """Each release with both values of `batches`, and its defaults otherwise."""
-    return [
-        OneFile(f"{name}, {mode}", prefix, program, batches=mode)
-        for mode in ("join", "keep")
-        for name, program in releases().items()
-    ]
-
-
 def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
     clusters = ["--from", route.source, "--to", route.destination]
     command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic, *options]
     done = subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True, timeout=600)
     if done.returncode != 0:
         raise RuntimeError(f"verify exits with {done.returncode}: {done.stdout[-2000:]}")
-
-
-def released_programs(source_cluster_id: str) -> list[Merger]:
-    """Empty unless MIRRORPID_RELEASED_0_10 names the program."""
-    if not (program := releases().get("0.10")):
-        return []
-    return [
-        OneFile("0.10, join", "released-joined.", program, batches="join"),
-        CommandWithProxy("0.10: merge + proxy", "released-command.", program, source_cluster_id),
-        OneFile("0.10: serve with merges", "released-served.", program),
-    ]
-
-
-def current(source_cluster_id: str) -> list[Merger]:
-    return [
-        CommandWithProxy("mirrorpid merge + proxy", "command.", mirrorpid.program(), source_cluster_id),
-        OneFile("mirrorpid serve with merges", "served.", mirrorpid.program()),
-    ]
-
-
-def joining() -> list[Merger]:
-    program = mirrorpid.program()
-    return [
-        OneFile("mirrorpid, join", "joined.", program, batches="join"),
-        OneFile("mirrorpid, join and origin header", "joined-headed.", program, batches="join", origin_header="origin"),
-    ]

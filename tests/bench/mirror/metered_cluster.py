@@ -4,7 +4,8 @@ import collections
 import pathlib
 import socket
 
-from tests.bench.mirror.cluster import VERSION, JitCluster, Topics
+from tests.bench.mirror.cluster import VERSION, JitCluster, Topics, add_relayed_listener
+from tests.bench.mirror.relay import Relay
 from tests.end_to_end import jvm
 from tests.support import ports
 
@@ -50,3 +51,18 @@ class MeteredCluster(JitCluster):
                 lines = connection.makefile().readlines()
             counts.update({request: int(count) for request, count in map(str.split, lines)})
         return counts
+
+
+class RelayedCluster(MeteredCluster):
+    """It has a second listener for clients that are `round_trip` seconds away."""
+
+    def __init__(self, nodes: int, round_trip: float) -> None:
+        super().__init__(nodes)
+        self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
+        self._relays = [Relay(*pair, round_trip) for pair in self._relayed_ports.values()]
+        self.relay_address = f"127.0.0.1:{self._relayed_ports[1][0]}"
+
+    def _properties(self, node: int) -> dict[str, object]:
+        properties = super()._properties(node)
+        add_relayed_listener(properties, "RELAYED", *self._relayed_ports[node])
+        return properties
