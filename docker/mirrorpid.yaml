@@ -13,13 +13,11 @@ merges:
     source: {bootstrap_servers: ["eu:9092"]}
     topics: [orders]
     into: all-orders
-    batches: join  # joined small batches carry one ID for the source instead of each producer's
   - name: us-merge
     source_id: 5L6g3nShT-eMCtK--X86sw
     source: {bootstrap_servers: ["us:9092"]}
     topics: [orders]
     into: all-orders
-    batches: join
 
 # The mirrors copy `orders` of both to `eu.orders` and `us.orders`.
 mirrors:

@@ -91,12 +91,25 @@ TEST_CASE("a wrong URL of a registry is refused without being repeated") {
   CHECK_THAT(loaded.problems[0].message, mentions("'schema_registry' must") && !mentions("secret"));
 }
 
-TEST_CASE("a merge can rename its topics, join batches and add a header") {
-  const auto loaded = load_merge("into: 'eu.{topic}', batches: join, origin_header: origin");
+TEST_CASE("by default a merge joins batches, awaits each response and accepts no finding") {
+  const auto merge = load_merge("into: all").config.merges.at(0);
+  CHECK(merge.batches == Batches::join);
+  CHECK(!merge.pipelining);
+  CHECK(merge.accepted.empty());
+}
+
+TEST_CASE("accepted findings are a list or one text") {
+  const std::string text = GENERATE("[shared_keys, topics_differ]", "'topics_differ,shared_keys'");
+  CHECK(load_merge("accept: " + text).config.merges.at(0).accepted ==
+        std::set<std::string>{"shared_keys", "topics_differ"});
+}
+
+TEST_CASE("a merge can rename its topics, keep batches and add a header") {
+  const auto loaded = load_merge("into: 'eu.{topic}', batches: keep, origin_header: origin");
   REQUIRE(loaded.problems.empty());
   const auto& copy = loaded.config.merges.at(0);
   CHECK(copy.into == "eu.{topic}");
-  CHECK(copy.batches == Batches::join);
+  CHECK(copy.batches == Batches::keep);
   CHECK(copy.origin_header == "origin");
   CHECK(load_merge("into: '{topic}'").config.merges.at(0).into.empty());
 }
@@ -144,6 +157,7 @@ TEST_CASE("what a merge cannot do is refused") {
       {"into: '{topic}.{topic}'", "", "only around one {topic}"},
       {"into: 'e u.{topic}'", "", "letters"},
       {"batches: joined", "", "join"},
+      {"accept: [doubts]", "", "is not a finding that a merge can accept: use ends_compaction"},
       {"linger: 20", "", "is no duration"},
       {"linger: 2s", "", "1s"},
       {"origin_header: 'my origin'", "", "is not a header's name"},

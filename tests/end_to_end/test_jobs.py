@@ -85,7 +85,7 @@ class Proxy(unittest.TestCase):
 
     def merge_all(self, topic, into):
         for name, cluster in SOURCES.items():
-            merging.once(cluster, self.proxy.address(name), topic, "--into", into)
+            merging.once(cluster, self.proxy.address(name), topic, "--into", into, "--batches", "keep")
 
     def test_equal_producer_ids_lose_records_without_the_proxy_and_get_a_salt_with_it(self):
         for name, cluster in SOURCES.items():
@@ -148,7 +148,8 @@ class Merges(unittest.TestCase):
             cluster.create_topic("scans", len(partitions))
             for partition in partitions:
                 merge_case.write(cluster, "scans", [name], partition, producer_id)
-        merges = [merge_service.entry(name, cluster, "scans", into="all-scans") for name, cluster in SOURCES.items()]
+        keys = {"into": "all-scans", "batches": "keep"}
+        merges = [merge_service.entry(name, cluster, "scans", **keys) for name, cluster in SOURCES.items()]
         with merge_service.Service(HUB, merges, state_topic) as service:
             for name in SOURCES:
                 service.wait_for_status(name, records=len(partitions))

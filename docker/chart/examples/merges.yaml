@@ -8,13 +8,11 @@ config:
       source: {bootstrap_servers: ["kafka.eu.example:9092"]}
       topics: [orders]
       into: all-orders
-      batches: join  # joined small batches carry one ID for the source instead of each producer's
     - name: us
       source_id: us
       source: {bootstrap_servers: ["kafka.us.example:9092"]}
       topics: [orders]
       into: all-orders
-      batches: join
 secrets: {env: [mirrorpid]}
 resources:
   requests: {cpu: 250m, memory: 128Mi}

@@ -11,11 +11,9 @@ _PRODUCE = 0
 REQUEST_SIZE_MAX = 100_000
 
 
-def _has_no_acks(request):
-    key, version, _, client_id_size = struct.unpack_from(">hhih", request, 4)
-    # Flexible versions have a byte of tags and one for the null transactional id; older ones two bytes for that id.
-    acks_at = 14 + max(client_id_size, 0) + 2
-    return key == _PRODUCE and version >= 3 and request[acks_at : acks_at + 2] == b"\0\0"
+def _writes_records(request):
+    """Leaves out the requests for mirrorpid's own topics."""
+    return struct.unpack_from(">h", request, 4) == (_PRODUCE,) and b"__mirror" not in request
 
 
 class _Connection(threading.Thread):
@@ -35,7 +33,7 @@ class _Connection(threading.Thread):
                 if len(request) > REQUEST_SIZE_MAX:
                     self.gateway.has_dropped_large_request = True
                     continue
-                action = self.gateway.next_action() if _has_no_acks(request) else None
+                action = self.gateway.next_action() if _writes_records(request) else None
                 if action == "swap":
                     held = request
                 elif action != "drop":
@@ -51,7 +49,7 @@ class _Connection(threading.Thread):
 
 
 class Gateway(relays.Relay):
-    """`actions` says what becomes of the next requests with acks=0: None, "drop" or "swap". Large ones of any kind
+    """`actions` says what becomes of the next Produce requests: None, "drop" or "swap". Large ones of any kind
     are dropped."""
 
     actions = iter(())

@@ -23,6 +23,7 @@ PARTITIONS = 4
 
 _BROKER = "broker"  # as a victim
 _LEADERS = [2, 3, 2, 3]  # node 1 is the only controller, and is never killed
+_JOINED_ID = 2**31 - 3
 _REGION = 7
 _SESSION_TIMEOUT = "6s"
 _KEYS = 50  # of `kafka_client load`
@@ -197,8 +198,10 @@ class _KilledMerge(abc.ABC):
 
     def _compare(self, source, copy, original):
         """Returns the producer that the copy's ID stands for."""
-        self.test.assertEqual(copy._replace(producer_id=original.producer_id), original)
-        return original.producer_id
+        is_joined = copy.producer_id % 2**31 == _JOINED_ID
+        fields = ("producer_id", "producer_epoch", "codec") if is_joined else ("producer_id",)
+        self.test.assertEqual(copy._replace(**{field: getattr(original, field) for field in fields}), original)
+        return _JOINED_ID if is_joined else original.producer_id
 
     def _check(self):
         merged = {index: log for index, (log, _) in merging.read_records(self.destination, self.merged).items()}
@@ -232,7 +235,7 @@ class _KilledMerge(abc.ABC):
 
 
 class KilledCommands(_KilledMerge):
-    """A proxy with two listeners, and a `mirrorpid merge` for each source."""
+    """A proxy with two listeners, and for each source a `mirrorpid merge` that sends its batches in runs."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -246,7 +249,7 @@ class KilledCommands(_KilledMerge):
 
     def _commands(self):
         words = [self.live, self.compacted, "--into", self.merged, "--group", self.group]
-        words += ["--session-timeout", _SESSION_TIMEOUT]
+        words += ["--session-timeout", _SESSION_TIMEOUT, "--batches", "keep", "--pipelining", "on"]
         merges = {
             name: merging.arguments(source, ("127.0.0.1", self.listeners[name].listen_port), *words)
             for name, source in self.sources.items()
@@ -298,8 +301,7 @@ class KilledService(_KilledMerge):
 class KilledJoiningService(KilledService):
     """`us` always joins its batches and adds a header. `eu` has other such settings after each kill."""
 
-    _JOINED_ID = 2**31 - 3
-    _FORMS = ({"batches": "join", "origin_header": "origin"}, {"batches": "join"}, {"origin_header": "from"}, {})
+    _FORMS = ({"origin_header": "origin"}, {}, {"batches": "keep", "origin_header": "from"}, {"batches": "keep"})
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -317,14 +319,13 @@ class KilledJoiningService(KilledService):
         super()._launch(name)
 
     def _compare(self, source, copy, original):
-        self.test.assertEqual(copy[:3], original[:3])
         own = original.headers + "," if original.headers else ""
         allowed = [own + "origin"] + ([original.headers, own + "from"] if source == "eu" else [])
         self.test.assertIn(copy.headers, allowed)
-        if copy.producer_id % 2**31 != self._JOINED_ID:
-            return super()._compare(source, copy._replace(headers=original.headers), original)
-        self.joined_codecs.add(copy.codec)
-        return self._JOINED_ID
+        producer = super()._compare(source, copy._replace(headers=original.headers), original)
+        if producer == _JOINED_ID:
+            self.joined_codecs.add(copy.codec)
+        return producer
 
     def _check(self):
         super()._check()

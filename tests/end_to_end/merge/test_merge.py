@@ -22,6 +22,7 @@ CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TOPIC = "orders"
 PARTITIONS = 4
 RECORDS = 240  # of each producer: three batches a partition
+KEEP = "--batches", "keep"  # each batch gets its producer's mapped ID
 SOURCES = {
     "eu": kafka.Cluster("4.4.0", cluster_id="MkU3OEVBNTcwNTJENDM2Qg"),
     "us": kafka.Cluster("3.9.2", cluster_id="4L6g3nShT-eMCtK--X86sw"),
@@ -110,7 +111,7 @@ class MirroredThrough:
             )
         )
         for name, cluster in SOURCES.items():
-            merging.once(cluster, cls.proxy.address(name), TOPIC, "--into", "mirrored")
+            merging.once(cluster, cls.proxy.address(name), TOPIC, "--into", "mirrored", *KEEP)
 
     def assert_holds(self, cluster, topic, expected):
         """`expected`: {partition: {producer id: [(row, batch) of the source, ...]}}. Nothing else may be there."""
@@ -165,10 +166,10 @@ class MirroredThrough:
             Mirrorpid([Source("a", SOURCES["eu"].cluster_id)], bootstrap=middle.bootstrap) as first,
             Mirrorpid([Source("b", middle.cluster_id)], bootstrap=self.destination.bootstrap) as second,
         ):
-            merging.once(SOURCES["eu"], first.address("a"), TOPIC, "--into", topic)
+            merging.once(SOURCES["eu"], first.address("a"), TOPIC, "--into", topic, *KEEP)
             # The middle has producers of its own, too; they get its region.
             programs.load(programs.load_command(middle.address(), topic, "gzip", RECORDS, PARTITIONS, 77))
-            merging.once(middle, second.address("b"), topic)
+            merging.once(middle, second.address("b"), topic, *KEEP)
         expected = self.expected_of("eu")
         self.assertTrue(all(expected.values()))
         for partition, pairs in read_log(middle, topic).items():
@@ -191,7 +192,7 @@ class MirroredThrough:
 
     def test_the_command_maps_at_a_broker_as_the_listener_does(self):
         logged = len(self.destination.broker_log())
-        merging.once(SOURCES["eu"], self.destination.address(), TOPIC, "--into", "unlistened")
+        merging.once(SOURCES["eu"], self.destination.address(), TOPIC, "--into", "unlistened", *KEEP)
         self.assert_holds(self.destination, "unlistened", self.expected_of("eu"))
         self.assertNotIn("InvalidRequestException", self.destination.broker_log()[logged:])
 
@@ -202,7 +203,7 @@ class MirroredThrough:
         self.assertEqual(merging.end_sum(self.destination, "narrow"), 0)
         self.destination.tool("TopicCommand", *re.search(r"kafka-topics.sh (.*--partitions \d+)", log)[1].split())
         wait_until(lambda: len(self.destination.leaders("narrow")) == PARTITIONS, merging.TIMEOUT, "the partition")
-        merging.once(*route)
+        merging.once(*route, *KEEP)
         self.assert_holds(self.destination, "narrow", self.expected_of("us"))
 
 

@@ -46,14 +46,14 @@ class Command(merge_case.MergeCase):
 
     def test_a_producer_id_with_bit_62_is_mapped_like_any_other(self):
         self.write_bit_62("bit-62")
-        self.merge("bit-62")
+        self.merge("bit-62", "--batches", "keep")
         self.assert_bit_62_is_mapped("bit-62")
 
     def test_batches_are_joined_under_one_id_with_a_header_and_a_template_s_name(self):
         SOURCE.create_topic("clicks")
         for producer_id in (1, 2, None):
             write(SOURCE, "clicks", numbered(producer_id, 5), producer_id=producer_id)
-        self.merge("click.*", "--into", "eu.{topic}", "--batches", "join", "--origin-header", "origin")
+        self.merge("click.*", "--into", "eu.{topic}", "--origin-header", "origin")
         self.assertEqual(values(DESTINATION, "eu.clicks"), values(SOURCE, "clicks"))
         (batch,) = read_batches(DESTINATION, "eu.clicks")[0]
         self.assertLess(batch.producer_id, -1)

@@ -16,6 +16,7 @@ from tests.support.process import wait_until
 
 SOURCE = kafka.Cluster("4.4.0")
 HUB = ClusterWithGateways("3.9.2", nodes=3, extra={"default.replication.factor": 3})
+RUNS = "--batches", "keep", "--pipelining", "on"
 
 
 def setUpModule():
@@ -114,7 +115,8 @@ class Runs(unittest.TestCase):
             with self.subTest(action):
                 create(action, 1000)
                 self.damage(action)
-                self.assertIn("code=run_damaged", merge(action, destination=HUB.relayed))
+                log = merge(action, *RUNS, destination=HUB.relayed, exit_code=1)
+                self.assertIn("code=run_damaged", log)
                 self.assertEqual(set(values(HUB, action)[0]), set(values(SOURCE, action)[0]))
                 self.assertEqual(codes(report("status", action)), {"run_damaged", "doubts"})
                 verdict = report("verify", action, exit_code=3)["partitions"][0]
@@ -130,12 +132,15 @@ class Runs(unittest.TestCase):
         self.assertEqual(process.terminate(), 1, process.log_tail())
         self.assertIn("a batch was not acknowledged", process.log())
 
-    def test_without_pipelining_no_request_has_acks_0(self):
-        create("plain", 200)
+    def test_with_the_defaults_a_dropped_request_duplicates_no_record(self):
+        create("plain", 1000)
+        settings = {"max.message.bytes": 2000, "retention.ms": -1}  # so that it takes several requests
+        HUB.create_topic("plain", configs=settings, replication_factor=3)
         actions = self.damage("drop")
-        merge("plain", "--pipelining", "off", destination=HUB.relayed)
-        self.assertEqual(len(list(actions)), 4)
+        merge("plain", destination=HUB.relayed)
+        self.assertEqual(list(actions), [])
         self.assertEqual(values(HUB, "plain"), values(SOURCE, "plain"))
+        self.assertNotIn("doubts", codes(report("status", "plain")))
 
     def test_batches_that_the_destination_has_recompressed_and_stamped_are_found(self):
         create("stamped", 10)
@@ -172,7 +177,7 @@ class Topics(unittest.TestCase):
             self.assertEqual([(labels["code"], labels["topic"]) for labels in metrics], [("topics_differ", "given")])
             self.assertIn("topic given at the destination", service.check().stdout + service.check().stderr)
             file = service.directory / "mirrorpid.yaml"
-            self.assertRegex(run("status", "--config", file).stdout, r"(?s)given +running +1 +0 .*Notes:.*No problems")
+            self.assertIn("[topics_differ]", run("status", "--config", file, exit_code=3).stdout)
             self.assertIn("10 records once and in order", run("verify", "--config", file).stdout)
             admin.alter_configs(HUB, "given", {"cleanup.policy": "compact", "retention.ms": -1})
             service.wait_for_status("eu", findings=[])

@@ -179,9 +179,9 @@ class FirstDay(unittest.TestCase):
         settings = f"bootstrap.servers={EU.bootstrap[0]}", "batch.size=0", "acks=1", "enable.idempotence=false"
         EU.tool("ProducerPerformance", *load, "--producer-props", *settings, timeout=TIMEOUT)
         file = File.of_merge("history")
-        self.assertEqual(codes_of(file.check()["findings"]), ["small_batches"])
-        file.append("    batches: join\n")
         self.assertEqual(file.check()["findings"], [])
+        file.append("    batches: keep\n")
+        self.assertEqual(codes_of(file.check()["findings"]), ["small_batches"])
 
 
 if __name__ == "__main__":

@@ -65,7 +65,7 @@ class GroupMoves(guide_sites.GuideCase):
         for site in sites:
             site.create_topic(self.name, PARTITIONS)
         self.grant(self.name, *sites, self.hub)
-        self.write_file(merges=[self.job("eu", self.name), self.job("us", self.name, batches="join")])
+        self.write_file(merges=[self.job("eu", self.name, batches="keep"), self.job("us", self.name)])
         self.addCleanup(merging.start("serve", "--config", self.file).kill)
         stop = threading.Event()
         producing = self.enterContext(concurrent.futures.ThreadPoolExecutor()).submit(self.produce_until, stop)

@@ -38,7 +38,7 @@ class Linger(unittest.TestCase):
             wanted = number * PARTITIONS
             wait_until(lambda: merging.end_sum(destination, "live") == wanted, merging.TIMEOUT, f"round {number}")
 
-        merge = Merge(source.relayed, destination.relayed, "live", "--batches", "join", "--linger", "400ms")
+        merge = Merge(source.relayed, destination.relayed, "live", "--linger", "400ms")
         with merge.running():
             copy_round(1)
             copy_round(2)  # all partitions are in the fetch session now

@@ -159,7 +159,7 @@ class Schemas(unittest.TestCase):
     def test_avro_keys_decode_and_tombstones_stay_null_in_joined_batches_with_a_header(self):
         written = self.write(SITES, "profiles", "--keyed", configs={"cleanup.policy": "compact"})
         self.assertEqual(sum(record["value"] is None for record in written), 12)
-        example = Example("profiles", batches="join", origin_header="origin")
+        example = Example("profiles", origin_header="origin")
         with example.serving():
             example.wait_for(len(written))
         self.assert_decodes(example.into, written, "--keyed")
@@ -205,12 +205,12 @@ class Schemas(unittest.TestCase):
     def test_groups_move_finds_the_first_unread_record_in_a_joined_batch_even_without_the_registries(self):
         for site in SITES:
             CLUSTERS[site].create_topic("invoices")
-        example = Example("invoices", batches="join")
+        example = Example("invoices")
         with example.serving():
             for number, site in enumerate(SITES, 1):
                 self.start_writer(site, "invoices", "--count", 20).result()
                 example.wait_for(20 * number)
-        stopped = Example("invoices", dict.fromkeys(CLUSTERS, MockRegistry().url), batches="join")
+        stopped = Example("invoices", dict.fromkeys(CLUSTERS, MockRegistry().url))
         for group, file in (("billing", example), ("audit", stopped)):
             with self.subTest(group):
                 admin.commit(CLUSTERS["eu"], group, "invoices", {0: 20})
@@ -253,9 +253,9 @@ class Schemas(unittest.TestCase):
                 output = Example("checked", urls).run("check", "--connect", exit_code=1)
                 self.assertIn(cause, " ".join(output.split()))
 
-    def test_check_notes_that_two_sources_without_registries_must_share_one(self):
+    def test_check_fails_for_two_sources_without_registries(self):
         self.write(SITES, "shared")
-        output = Example("shared", dict.fromkeys(CLUSTERS)).run("check", "--connect", "--format", "json")
+        output = Example("shared", dict.fromkeys(CLUSTERS)).run("check", "--connect", "--format", "json", exit_code=1)
         self.assertEqual(output.count('"shared_registry"'), 1, output)
         self.assertIn("`schema_registry`", output)
 

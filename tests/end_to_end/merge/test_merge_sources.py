@@ -36,7 +36,8 @@ class EqualIds(sites.SitesCase):
     def test_the_second_source_stops_before_it_writes_and_gets_other_producer_ids_with_a_source_id(self):
         create(EU, "orders", numbered("eu", 10))
         create(US, "orders", numbered("us", 20))
-        eu, unnamed, us = Merge(EU, HUB, "orders"), Merge(US, HUB, "orders"), Merge(US, HUB, "orders", *AS_US)
+        words = "orders", "--batches", "keep"
+        eu, unnamed, us = Merge(EU, HUB, *words), Merge(US, HUB, *words), Merge(US, HUB, *words, *AS_US)
         eu.once()
         self.assertRegex(unnamed.once(exit_code=1), rf"{US.cluster_id}.*--source-id")
         self.assertIn("same_cluster_id", unnamed.codes(PROBLEM))

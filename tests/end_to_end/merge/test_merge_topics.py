@@ -31,12 +31,13 @@ class Limits(sites.SitesCase):
         self.assertEqual(merge.codes(), set())
 
     @long_only
-    def test_a_retention_that_is_set_on_the_topic_only_warns_and_verify_names_what_it_has_deleted(self):
+    def test_a_retention_that_is_set_on_the_topic_fails_until_accepted_and_verify_names_what_it_has_deleted(self):
         create(EU, "intended", numbered("years ago", 90))
         HUB.create_topic("intended", configs={"retention.ms": WEEK})
-        merge = Merge(EU, HUB, "intended")
+        Merge(EU, HUB, "intended").once(exit_code=1)
+        self.assertEqual(Merge(EU, HUB, "intended").codes(PROBLEM), {"topics_differ"})
+        merge = Merge(EU, HUB, "intended", "--accept", "topics_differ")
         merge.once()
-        self.assertEqual(merge.codes(), {"topics_differ"})
         self.assertEqual(HUB.delete_records("intended", 90), 0)
         last_line = merge.verify().splitlines()[-1]
         expected = "not judged: 90 records that the source still has and the destination's retention may have deleted"

@@ -84,7 +84,7 @@ class FilteredCase(unittest.TestCase):
     def setUp(self):
         self.addCleanup(self.empty_the_destination)
         self.merge = {"name": "us", "source": {"bootstrap_servers": _secured.bootstrap}, "topics": ["orders"]}
-        self.both = {"sources": [_listener().config()], "merges": [self.merge]}
+        self.both = {"sources": [_listener().config()], "merges": [self.merge | {"pipelining": "on"}]}
 
     def empty_the_destination(self):
         _filtered.platform = imitations.ApacheKafka()
@@ -159,8 +159,8 @@ class Steps(FilteredCase):
 
     def test_positions(self):
         platform = faulty.RefusesTopics(lambda configs, replicas: _is_compacted(configs) and replicas != 1)
-        result = self.assert_fails(platform, "positions", "Not allowed here", exit_code=0)
-        self.assertIn(f"--create --topic {_POSITIONS}", _text(warnings_in(result), "own_topic_refused"))
+        result = self.assert_fails(platform, "positions", "Not allowed here")
+        self.assertIn(f"--create --topic {_POSITIONS}", _text(problems_in(result), "own_topic_refused"))
 
     def test_remove(self):
         exit_code, result = self.check(faulty.KeepsTopics(), "--trial", **self.both)
@@ -178,7 +178,7 @@ class Files(FilteredCase):
     def test_a_file_is_not_failed_by_what_it_does_not_need(self):
         cases = (
             (faulty.ChecksNoBatch(), {"merges": [self.merge]}, "refusal"),
-            (faulty.DropsUnacknowledged(), {"merges": [self.merge | {"pipelining": "off"}]}, "runs"),
+            (faulty.DropsUnacknowledged(), {"merges": [self.merge]}, "runs"),
             (faulty.LacksOffsetForLeaderEpoch(), {"sources": self.both["sources"]}, "recovery"),
         )
         for platform, keys, step in cases:
@@ -240,7 +240,7 @@ class DryRun(FilteredCase):
         platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
         exit_code, checked = self.check(platform, "--connect", merges=[self.merge], state={})
         # One is from the checks of the merge, and one from those of the state topic.
-        self.assertIn(_POSITIONS, _text(warnings_in(checked), "own_topic_refused"))
+        self.assertIn(_POSITIONS, _text(problems_in(checked), "own_topic_refused"))
         self.assertIn(_STATE, _text(problems_in(checked), "own_topic_refused"))
         for finding in checked["findings"]:
             finding.pop("merge", None)  # on a command line it has no name
@@ -283,7 +283,7 @@ class RefusedSettings(FilteredCase):
         platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
         exit_code, result = self.check(platform, "--connect", **self.both)
         self.assertEqual(exit_code, 3, result)
-        command = re.search(r"`(kafka-topics.sh .*?)`", _text(problems_in(result), "own_topic_refused"))[1]
+        command = re.search(rf"`(kafka-topics.sh [^`]*{_STATE}.*?)`", _text(problems_in(result), "own_topic_refused"))[1]
         proxy = self.proxy()
         self.addCleanup(proxy.close)
         proxy.launch(fresh_ports=True)
@@ -294,7 +294,7 @@ class RefusedSettings(FilteredCase):
         configs = dict([option["--config"].split("=")])
         _filtered.create_topic(option["--topic"], int(option["--partitions"]), configs)
         exit_code, result = self.trial(platform)
-        self.assertEqual((exit_code, _shortfalls(result)), (0, {"positions": "fails"}), result)
+        self.assertEqual((exit_code, _shortfalls(result)), (3, {"positions": "fails"}), result)
         with self.proxy() as proxy:
             wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
 

@@ -72,6 +72,25 @@ class Upgrade(merge_case.MergeCase):
         exit_code, output = copying.run("verify", SOURCE, DESTINATION, *arguments)
         self.assertEqual(exit_code, 0, output)
 
+    def test_this_one_continues_exactly_where_the_last_was_killed(self):
+        topic = "upgrade-killed"
+        SOURCE.create_topic(topic, PARTITIONS)
+        load = self.start_load(topic, PARTITIONS, 2)
+        for program in (self.old, None, self.old):
+            instance = self.start(topic, "--group", topic, program=program)
+            self.wait_for_commits(topic, topic)
+
+            def has_uncommitted_records():
+                return merging.end_sum(DESTINATION, topic) > merging.committed_sum(SOURCE, topic, topic) + 20
+
+            wait_until(has_uncommitted_records, merging.TIMEOUT, "records behind the commits")
+            instance.kill()
+        self.assertEqual(load.terminate(), 0, load.log_tail())
+        self.assertIn("found records at the destination", merging.once(SOURCE, self.listener, topic, "--group", topic))
+        self.assertEqual(values(DESTINATION, topic), values(SOURCE, topic))
+        exit_code, output = copying.run("verify", SOURCE, DESTINATION, topic, "--merged", "--group", topic)
+        self.assertEqual(exit_code, 0, output)
+
     def test_they_continue_each_other_s_stamps_through_each_other_s_records(self):
         topic = group = "upgrade-followed"
         SOURCE.create_topic(topic)

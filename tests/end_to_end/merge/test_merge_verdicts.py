@@ -97,7 +97,7 @@ class Verify(sites.SitesCase):
         admin.commit(EU, "joined", "joined", {0: 110})
         self.assertEqual(merge.verdicts("records", "remedies"), [(110, []), (10, [])])
         admin.commit(EU, "joined", "joined", {0: 0})
-        merge.once()
+        merge.once(exit_code=1)
         self.assertEqual(HUB.end_offset("all-joined", 0), 230)
         self.assertEqual(merge.verdicts("doubled", "missing", exit_code=PROBLEM), [(110, 0), (0, 0)])
         self.assertEqual(printed_commands(merge.verify(PROBLEM)), [])

@@ -86,28 +86,6 @@ TEST_CASE_METHOD(Joining, "after a return to another tool, verify names where th
   expect_to_add(EarlierCopies::ask, 3);
 }
 
-TEST_CASE_METHOD(Joining, "without Read, only a merge that has never run waits") {
-  fill(a, orders, 100);
-  copy_as_client(orders, orders);
-  a.create_topic("web", 1, 1);
-  const auto denial = deny(mirror_user, Operation::read, "orders");
-  b.add_acl(denial);
-  for (int run = 0; run < 2; ++run) expect_wait("Grant Read on that topic");
-  SECTION("Read is granted") {
-    b.remove_acl(denial);
-    expect_to_add(EarlierCopies::resume, 0);
-  }
-  SECTION("the operator says none") {
-    options().earlier_copies = EarlierCopies::none;
-    CHECK(merge_once() == 0);
-  }
-  SECTION("the group has a commit") {
-    a.commit(group(), {"web", 0}, 0);
-    CHECK(merge_once() == 0);
-    CHECK(status_codes().contains("not_searched"));
-  }
-}
-
 TEST_CASE_METHOD(Joining, "a site that another tool has moved waits, and names the source that has its records") {
   fill(a, orders, 100);
   expect_to_add(EarlierCopies::ask, 100);

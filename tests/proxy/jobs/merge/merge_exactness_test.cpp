@@ -166,7 +166,7 @@ TEST_CASE_METHOD(Exactness, "a partition waits if `partitions` has changed since
   CHECK(b.log_end(orders) + b.log_end(second) == 30);
 }
 
-TEST_CASE_METHOD(Exactness, "--once fails at a new doubt, and not at an old one") {
+TEST_CASE_METHOD(Exactness, "with --once a merge fails at a new doubt, and not at an old one") {
   create_orders();
   crash_with_uncommitted_records();
   b.delete_records(orders, b.log_end(orders));
@@ -175,7 +175,7 @@ TEST_CASE_METHOD(Exactness, "--once fails at a new doubt, and not at an old one"
   CHECK(merge_once() == 0);
 }
 
-TEST_CASE_METHOD(Exactness, "--once checks another instance's commit against the destination's log") {
+TEST_CASE_METHOD(Exactness, "with --once a merge checks another instance's commit against the destination's log") {
   a.create_topic("orders", 1, 1);
   b.create_topic("orders", 1, 3);
   start_merge();

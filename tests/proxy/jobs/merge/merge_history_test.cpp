@@ -28,7 +28,7 @@ TEST_CASE("verify knows a topic's records from before and after a second topic h
   const auto position = GENERATE(100U, 0U);
   pair.a.commit(pair.group() + "-all", orders, position);
   pair.write_batches(pair.a, orders, 10);
-  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == (position == 0 ? 1 : 0));
   const auto verdict = pair.verify_merge(GENERATE(7U, 1000U)).at(0);
   CHECK(verdict.counts.records == position + 10);
   CHECK(verdict.counts.doubled == 100 - position);
@@ -38,6 +38,7 @@ TEST_CASE("verify knows a topic's records from before and after a second topic h
 
 TEST_CASE("verify passes for a source that was compacted once") {
   Merging pair;
+  pair.options().accepted = {"topics_differ"};
   pair.create_orders(eager_compaction);
   pair.b.create_topic("orders", 1, 1);
   overwrite(pair, pair.a, {"2", "5", "last"});
@@ -51,6 +52,7 @@ TEST_CASE("verify passes for a source that was compacted once") {
 
 TEST_CASE("verify excuses a key whose tombstone comes in a later search") {
   Merging pair;
+  pair.options().accepted = {"topics_differ"};
   pair.create_orders();
   auto configs = eager_compaction;
   configs["delete.retention.ms"] = "1";
@@ -78,7 +80,7 @@ TEST_CASE("verify finds records in the partitions that they went to before `part
     pair.options().partitions = folds ? 1 : 2;
     pair.write_batches(pair.a, second, 10);
     if (repeats) pair.a.commit(pair.group(), second, 0);
-    REQUIRE(pair.merge_once() == 0);
+    REQUIRE(pair.merge_once() == (repeats && folds != folds_first ? 1 : 0));
   }
   const auto counts = pair.verify_merge(GENERATE(7U, 1000U)).at(1).counts;
   CHECK(counts.records == (repeats ? 10 : 20));
@@ -88,6 +90,7 @@ TEST_CASE("verify finds records in the partitions that they went to before `part
 
 TEST_CASE("other writers' compacted records do not excuse those that wait for a lost position") {
   Merging pair;
+  pair.options().accepted = {"topics_differ"};
   pair.create_orders();
   pair.b.create_topic("orders", 1, 1, eager_compaction);
   REQUIRE(pair.merge_once() == 0);

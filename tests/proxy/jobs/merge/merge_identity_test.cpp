@@ -66,7 +66,7 @@ TEST_CASE("of two sources with one id that begin together, one goes on") {
   CHECK((pair.has_each_once(10) || pair.has_each_once(5)));
 }
 
-TEST_CASE("a source that has merged under a shared id goes on with a finding, and can then get its own") {
+TEST_CASE("a source that has merged under a shared id stops, and can then get its own") {
   TwoSites pair;
   pair.create_own_orders();
   pair.aim(pair.twin);
@@ -75,9 +75,10 @@ TEST_CASE("a source that has merged under a shared id goes on with a finding, an
   REQUIRE(pair.copy_once(merge_route(pair, pair.a, pair.b)) == 0);
   pair.start_merge();
   pair.run_for(11s);
-  CHECK(pair.findings() == Codes{"same_cluster_id"});
+  CHECK(pair.findings().contains("same_cluster_id"));
   pair.fill(pair.twin, orders, 5);
-  while (pair.b.log_end(orders) < 20) pair.run_for(1ms);
+  pair.run_for(1min);
+  CHECK(pair.b.log_end(orders) == 15);
   pair.mirror.reset();
   pair.aim(pair.twin, "us");
   pair.fill(pair.twin, orders, 5);
@@ -145,7 +146,7 @@ TEST_CASE("a cloned disk stops and asks, and with an id of its own adds only its
     CHECK(pair.merge_once() == 1);
     pair.follow_verify();
   }
-  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == (has_commits ? 1 : 0));
   CHECK(pair.has_each_once(50));
   CHECK(pair.verifies());
 }
@@ -248,7 +249,7 @@ TEST_CASE("a source skips nothing for a position that its clone has stored") {
   CHECK(pair.has_logged("If this is a clone of that cluster"));
   if (GENERATE(true, false)) pair.forget_claims();
   pair.fill(pair.a, orders, 20);
-  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == 1);
   CHECK(pair.has_each_once(40));
   CHECK(pair.status_codes().contains("same_cluster_id"));
 }

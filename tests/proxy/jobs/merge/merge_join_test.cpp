@@ -218,7 +218,7 @@ TEST_CASE("verify finds joined records that are missing or doubled, among equal 
   write();
   pair.a.commit(pair.group(), {"orders", 0}, 13);
   pair.a.commit(pair.group(), {"orders", 1}, 7);
-  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == 1);
   const auto verdicts = pair.verify_merge();
   CHECK((verdicts.at(0).counts.missing == 3 && verdicts.at(0).counts.doubled == 0));
   CHECK((verdicts.at(1).counts.missing == 0 && verdicts.at(1).counts.doubled == 3));

@@ -25,6 +25,7 @@ TEST_CASE("runs grow with the distance, until the broker's work limits them") {
 
 TEST_CASE("small batches share their round trips to a distant destination") {
   Merging pair;
+  pair.send_runs();
   pair.a.create_topic("orders", 1, 1);
   pair.write_batches(pair.a, orders, 20'000);
   pair.network.latency_min = pair.network.latency_max = 150ms;
@@ -42,7 +43,7 @@ TEST_CASE("a partition that small batches keep behind says that joining would he
   const bool are_small = GENERATE(true, false);
   for (int i = 0; i < 200; ++i) pair.fill(pair.a, orders, 1, {}, are_small ? 10 : 9000);
   pair.network.latency_min = pair.network.latency_max = 150ms;
-  pair.options().pipelining = false;
+  pair.options().batches = config::Batches::keep;
   pair.start_merge();
   REQUIRE(pair.run_until([&] { return merged_keys(pair.b, orders).size() > 60; }, 3min));
   const auto expected = are_small ? Codes{"small_batches"} : Codes();

@@ -45,6 +45,7 @@ TEST_CASE("no run is allowed until a quota window after the throttle time") {
 
 TEST_CASE("a stop waits for a run that a quota holds back, and runs resume without the quota") {
   Merging pair;
+  pair.send_runs();
   pair.a.create_topic("orders", 1, 1);
   for (int i = 0; i < 1000; ++i) pair.fill(pair.a, orders, 1, {}, 5000);
   pair.b.producer_byte_rate = 50'000;
@@ -71,6 +72,7 @@ TEST_CASE("a stop waits for a run that a quota holds back, and runs resume witho
 
 TEST_CASE("if a run outlasts a stop, the stop fails, and the next owner waits for the rest of the run") {
   Merging pair;
+  pair.send_runs();
   pair.a.create_topic("orders", 1, 1);
   pair.write_batches(pair.a, orders, 40);
   pair.start_merge();
@@ -89,6 +91,7 @@ TEST_CASE("if a run outlasts a stop, the stop fails, and the next owner waits fo
 
 TEST_CASE("a stop does not wait for a batch that a throttle time has kept from being sent") {
   Merging pair;
+  pair.options().batches = config::Batches::keep;
   pair.a.create_topic("orders", 1, 1);
   for (int i = 0; i < 3; ++i) pair.fill(pair.a, orders, 1, {}, 100'000);
   pair.b.producer_byte_rate = 1000;

@@ -66,14 +66,9 @@ TEST_CASE("the next owner recognises the parts of batches that were too large") 
 }
 
 TEST_CASE("a merge sends again what it cannot prove to be there, and says why") {
-  KilledMerge pair(secured, secured);
+  KilledMerge pair;
   pair.create_orders();
   const char* reason = "";
-  SECTION("no Read permission") {
-    pair.kill();
-    pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
-    reason = "--operation Read";
-  }
   SECTION("deleted batches") {
     pair.kill();
     pair.b.delete_records(orders, 15);
@@ -113,6 +108,7 @@ TEST_CASE("a merge continues at a commit of release 0.3") {
 
 TEST_CASE("a run is not confirmed by a leader that has lost its first batches meanwhile") {
   Merging pair;
+  pair.send_runs();
   pair.create_orders();
   pair.start_merge();
   REQUIRE(pair.has_merged());

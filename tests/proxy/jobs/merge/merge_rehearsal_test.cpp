@@ -193,6 +193,7 @@ TEST_CASE_METHOD(Rehearsing, "check foresees a record that is too large, unless 
 
 TEST_CASE_METHOD(Rehearsing, "check warns of a long backlog of small batches, unless they are joined") {
   disconnect();
+  options().batches = config::Batches::keep;
   write_batches(a, orders, 1000);
   CHECK(check_merge().empty());
   write_batches(a, orders, 50'000);

@@ -10,6 +10,7 @@ using Batches = std::vector<std::vector<std::byte>>;
 
 TEST_CASE("a run that a gateway has damaged is noticed, and no record is lost") {
   Merging pair;
+  pair.send_runs();
   pair.forth.maps_ids = GENERATE(true, false);
   pair.create_orders();
   pair.write_batches(pair.a, orders, 300);
@@ -35,32 +36,18 @@ TEST_CASE("a run that a gateway has damaged is noticed, and no record is lost") 
 
 TEST_CASE("without pipelining every batch is acknowledged") {
   Merging pair;
+  pair.options().batches = config::Batches::keep;
   pair.create_orders();
   pair.write_batches(pair.a, orders, 300);
-  pair.options().pipelining = false;
   pair.start_merge();
   pair.mirror->faults->alter_run = [](Batches& batches) { batches.clear(); };
   CHECK(pair.has_merged());
   CHECK(pair.findings().empty());
 }
 
-TEST_CASE("a merge that may not read checks a run by its offsets, and says so") {
-  Merging pair(secured, secured);
-  pair.create_orders();
-  pair.write_batches(pair.a, orders, 300);
-  pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
-  pair.start_merge();
-  pair.mirror->faults->alter_run = [](Batches& batches) {
-    if (batches.size() > 20) batches.pop_back();
-  };
-  pair.run_for(1min);
-  const auto stored = merged_keys(pair.b, orders);
-  CHECK(std::set(stored.begin(), stored.end()).size() == 310);
-  CHECK(pair.findings() == Codes{"run_damaged", "unchecked"});
-}
-
 TEST_CASE("records that a lowered quota makes arrive twice are counted") {
   Merging pair;
+  pair.send_runs();
   pair.create_orders();
   pair.start_merge();
   REQUIRE(pair.has_merged());
@@ -130,6 +117,7 @@ TEST_CASE("a topic that is recreated under a merge gets each record once, in ord
 
 TEST_CASE("a search that passes swapped batches counts its doubt before it advances") {
   Merging pair;
+  pair.send_runs();
   pair.a.create_topic("orders", 1, 1);
   for (int producer = 0; producer < 9; ++producer) pair.write_batches(pair.a, orders, 1, producer);
   pair.start_merge();

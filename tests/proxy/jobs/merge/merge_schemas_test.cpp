@@ -473,8 +473,8 @@ TEST_CASE("a translated partition sends nothing unless it can store its position
   const auto denial = deny(mirror_user, GENERATE(Operation::write, Operation::read), proxy::positions_topic_name);
   pair.b.add_acl(denial);
   pair.write(pair.site->add("orders-value", "order"));
-  pair.expect_wait("waiting orders-0", "must store its position in __mirrorpid_merges");
-  CHECK(pair.b.log_end(orders) == 0);
+  pair.expect_wait("position_not_kept", "__mirrorpid_merges");
+  CHECK(merged_keys(pair.b, orders).empty());
   pair.b.remove_acl(denial);
   pair.expect_merged();
 }

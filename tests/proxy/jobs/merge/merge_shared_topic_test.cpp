@@ -7,11 +7,11 @@
 namespace standby {
 namespace {
 
-const kafka::Configs table{{"cleanup.policy", "compact"}};
+const kafka::Configs compacted_table{{"cleanup.policy", "compact"}};
 
 // `a` and `us` both merge `orders` into `b`. The commands are about `a`.
-struct TwoSites : Merging {
-  explicit TwoSites(const kafka::Configs& at_a = {}, const kafka::Configs& at_us = {}) {
+struct SharingSites : Merging {
+  explicit SharingSites(const kafka::Configs& at_a = {}, const kafka::Configs& at_us = {}) {
     a.create_topic("orders", 1, 1, at_a);
     us.create_topic("orders", 1, 1, at_us);
     options().other_merges = first.merge->other_merges = {"other"};
@@ -61,7 +61,7 @@ struct TwoSites : Merging {
 }  // namespace
 
 TEST_CASE("a second site waits before it overwrites the keys of a compacted topic") {
-  TwoSites hub(table, table);
+  SharingSites hub(compacted_table, compacted_table);
   hub.write(hub.a, "v");
   CHECK(hub.check_file() == Codes{"shared_keys"});
   hub.merge_first_site();
@@ -81,7 +81,7 @@ TEST_CASE("a second site waits before it overwrites the keys of a compacted topi
 }
 
 TEST_CASE("of two sites that begin together in a compacted topic, exactly one writes") {
-  TwoSites hub(table, table);
+  SharingSites hub(compacted_table, compacted_table);
   hub.write(hub.a, "v");
   hub.write(hub.us, "v");
   const auto other = start_mirror(hub, hub.first);
@@ -93,7 +93,7 @@ TEST_CASE("of two sites that begin together in a compacted topic, exactly one wr
 }
 
 TEST_CASE("a source keeps the keys of its compacted topic under another source ID") {
-  TwoSites hub(table, table);
+  SharingSites hub(compacted_table, compacted_table);
   hub.merge_first_site();
   hub.first = merge_route(hub, hub.us, hub.b, "us");
   hub.merge_first_site();
@@ -102,18 +102,18 @@ TEST_CASE("a source keeps the keys of its compacted topic under another source I
 }
 
 TEST_CASE("both sites stop when their shared topic becomes compacted") {
-  TwoSites hub;
+  SharingSites hub;
   hub.merge_first_site();
   hub.write(hub.a, "v");
   REQUIRE(hub.merge_once() == 0);
-  for (auto* cluster : {&hub.a, &hub.us, &hub.b}) cluster->alter_config("orders", {table});
+  for (auto* cluster : {&hub.a, &hub.us, &hub.b}) cluster->alter_config("orders", {compacted_table});
   hub.write(hub.a, "v");
   hub.expect_wait("shared_keys");
   CHECK(hub.copy_once(hub.first) == 1);
 }
 
 TEST_CASE("a source waits before it ends the compaction of a topic") {
-  TwoSites hub({}, table);
+  SharingSites hub({}, compacted_table);
   hub.merge_first_site();
   hub.write(hub.a, "v");
   hub.expect_wait("ends_compaction");
@@ -123,9 +123,9 @@ TEST_CASE("a source waits before it ends the compaction of a topic") {
 }
 
 TEST_CASE("a merged topic follows the compaction lags of all its sources") {
-  auto lagging = table;
+  auto lagging = compacted_table;
   lagging["min.compaction.lag.ms"] = "86400000";
-  TwoSites hub(lagging, table);
+  SharingSites hub(lagging, compacted_table);
   hub.merge_first_site();
   hub.write(hub.a, "v");
   hub.expect_accepted("shared_keys");
@@ -167,7 +167,7 @@ TEST_CASE_METHOD(Merging, "a retention that the source has shortened is reported
 }
 
 TEST_CASE("a second site waits before it mixes its schema ids with the first one's") {
-  TwoSites hub;
+  SharingSites hub;
   hub.write(hub.a, framed(1, "v"));
   hub.write(hub.us, framed(1, "v"));
   CHECK(hub.check_file() == Codes{"shared_registry"});
@@ -179,7 +179,7 @@ TEST_CASE("a second site waits before it mixes its schema ids with the first one
 }
 
 TEST_CASE("a second site also waits if its topic was empty at the start") {
-  TwoSites hub;
+  SharingSites hub;
   const auto other = start_mirror(hub, hub.first);
   hub.start_merge();
   hub.run_for(1min);
@@ -193,7 +193,7 @@ TEST_CASE("a second site also waits if its topic was empty at the start") {
 }
 
 TEST_CASE("binary values that begin like a schema id by chance stop no site") {
-  TwoSites hub;
+  SharingSites hub;
   hub.merge_first_site(framed(1, "v"));
   for (const auto& value : {std::string("binary"), framed(77, "chance"), std::string("binary"), framed(78, "chance")})
     hub.write(hub.a, value, hub.keys);

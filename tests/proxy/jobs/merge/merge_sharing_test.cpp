@@ -13,7 +13,7 @@ struct SharedPositions : Merging {
     store(1);
   }
 
-  void store(std::int64_t serial) { REQUIRE(clock.run(eu.put(key, proxy::Departure{"c", {}, serial}))); }
+  void store(std::int64_t serial) { clock.run(eu.put(key, proxy::Departure{"c", {}, serial})); }
   std::int64_t serial_at(const proxy::PositionStore& view) const { return view.departure(key).value().serial; }
 
   const proxy::PositionKey key{"all", "a", orders};

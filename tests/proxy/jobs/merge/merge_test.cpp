@@ -45,7 +45,9 @@ TEST_CASE("topics with different cleanup go only into a topic that the operator 
   CHECK(pair.has_logged("create all with the settings"));
   CHECK_FALSE(pair.b.has_topic("all"));
   pair.b.create_topic("all", 2, 1, {{"cleanup.policy", "compact"}, {"message.timestamp.type", "LogAppendTime"}});
-  CHECK(pair.merge_once() == 0);
+  pair.options().accepted = {"shared_keys"};
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.b.log_end({"all", 0}) == 10);
   for (const auto* warning : {"removes records that the source keeps", "has LogAppendTime", "has more partitions"})
     CHECK(pair.has_logged(warning));
 }
@@ -81,7 +83,7 @@ TEST_CASE("a killed merge counts a doubt if its recreated destination already ha
   pair.b.delete_topic("orders");
   pair.b.create_topic("orders", 1, 1);
   pair.fill(pair.b, orders, 1);
-  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == (is_killed ? 1 : 0));
   CHECK(pair.has_logged("a topic was recreated while a request may have been in flight") == is_killed);
 }
 
@@ -244,7 +246,8 @@ TEST_CASE("the history of a further source fills one segment too, also beside a 
   pair.start_merge();
   pair.run_for(GENERATE(0s, 60s));
   auto route = merge_route(pair, large, pair.b);
-  route.ids->names_ids = false;  // one batch at a time
+  route.merge->batches = config::Batches::keep;  // one batch at a time
+  route.merge->accepted = {"shared_keys"};
   pair.network.latency_min = pair.network.latency_max = 20ms;
   const auto other = start_mirror(pair, route);
   pair.run_for(2min);

@@ -38,14 +38,13 @@ TEST_CASE("a tiered source has a warning with the command that tiers its destina
 
 TEST_CASE("check reports two merges of a file whose sources have one id") {
   using proxy::Severity;
-  const auto findings_beside = [](const proxy::preflight::MergeReach& earlier, bool has_begun = false) {
+  const auto findings_beside = [](const proxy::preflight::MergeReach& earlier) {
     proxy::preflight::MergeReport report;
-    report.reach = {"us", "default-id", {"us:9092"}, has_begun};
+    report.reach = {"us", "default-id", {"us:9092"}};
     proxy::preflight::check_distinct_sources(earlier, report);
     return report.findings;
   };
   CHECK(findings_beside({"eu", "default-id", {"eu:9092"}}).has(Severity::problem));
-  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, true}, true).has(Severity::warning));
   CHECK(findings_beside({"eu", "another-id", {"eu:9092"}}).all().empty());
   CHECK(findings_beside({"again", "default-id", {"us:9092"}}).all().empty());
 }
@@ -250,8 +249,8 @@ TEST_CASE_METHOD(AlteringAll, "a taken-over topic keeps its cleanup.policy") {
   options().topics = {"orders"};
   create_orders({{"cleanup.policy", source}, {"retention.ms", "7200000"}, {"delete.retention.ms", "604800000"}});
   b.create_topic("orders", 1, 1, {{"cleanup.policy", policy}, {"retention.ms", "3600000"}});
-  REQUIRE(merge_once() == 0);
   const bool compacts = policy != "delete";
+  REQUIRE(merge_once() == (compacts && source == "delete" ? 1 : 0));
   CHECK(setting("cleanup.policy") == policy);
   CHECK(setting("retention.ms") == (policy == "compact" ? "3600000" : source == "compact" ? "-1" : "7200000"));
   CHECK((setting("delete.retention.ms") == "604800000") == (compacts && source == "compact"));
@@ -288,6 +287,7 @@ TEST_CASE_METHOD(AlteringAll, "topics that are merged into each other do not rai
     for (auto& route : routes) {
       route.merge->alter_topics = config::AlterTopics::all;
       route.merge->chained = config::Chained::skip;
+      route.merge->accepted = {"topics_differ"};
       REQUIRE(copy_once(route) == 0);
     }
     return setting("retention.bytes");

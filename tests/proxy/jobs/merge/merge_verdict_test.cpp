@@ -102,6 +102,7 @@ TEST_CASE("status notices the stall of an instance that does not commit it") {
 
 TEST_CASE("a merge that a quota slows names the quota, and not its small batches") {
   Merging pair;
+  pair.options().batches = config::Batches::keep;
   pair.a.create_topic("orders", 1, 1);
   pair.write_batches(pair.a, orders, 1000);
   pair.network.latency_min = pair.network.latency_max = 150ms;
@@ -181,11 +182,10 @@ TEST_CASE("a timestamp in microseconds is a finding") {
 }
 
 TEST_CASE("a new leader epoch under the same leader is no truncation") {
-  Merging pair(secured, secured);
+  Merging pair;
   pair.create_orders();
   pair.b.create_topic("orders", 1, 3);
-  if (GENERATE(true, false)) pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
-  pair.options().pipelining = false;
+  pair.options().batches = config::Batches::keep;
   pair.write_batches(pair.a, orders, 100);
   pair.start_merge();
   while (pair.b.log_end(orders) < 50) pair.run_for(1ms);

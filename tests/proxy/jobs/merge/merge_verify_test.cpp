@@ -83,6 +83,7 @@ TEST_CASE("verify passes for folded partitions with equal records, among other w
 
 TEST_CASE("verify does not believe the merge's position") {
   Merging pair;
+  pair.options().accepted = {"topics_differ"};
   pair.create_orders();
   pair.b.create_topic("orders", 1, 1, {{"cleanup.policy", GENERATE("delete", "compact")}});
   CHECK(pair.verify_merge().at(0).counts.missing == 10);
@@ -125,6 +126,7 @@ TEST_CASE("verify says what the start, retention or compaction keep it from judg
     CHECK(verdict.counts.expired == 3);
   }
   SECTION("compaction at the destination") {
+    pair.options().accepted = {"topics_differ"};
     pair.b.create_topic("orders", 1, 1,
                         {{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
     REQUIRE(pair.merge_once() == 0);

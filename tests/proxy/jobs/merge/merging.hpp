@@ -28,6 +28,10 @@ struct Merging : Pair {
   }
 
   config::Merge& options() { return *forth.merge; }
+  void send_runs() {
+    options().batches = config::Batches::keep;
+    options().pipelining = true;
+  }
   void start_merge() { mirror = start_mirror(*this, forth); }
   int merge_once() { return copy_once(forth); }
   bool has_merged() {

@@ -165,6 +165,7 @@ TEST_CASE_METHOD(Replacing, "verify finds what a killed copier had copied after 
     expect_exact_merge();
     CHECK(verify_merge().at(0).left_to_copier() == 0);  // an operator's commit has replaced the imported one
   } else {
+    options().earlier_copies = config::EarlierCopies::none;
     REQUIRE(merge_once() == 0);
     CHECK(verify_merge().at(0).counts.doubled == 2);
   }
@@ -175,7 +176,7 @@ TEST_CASE_METHOD(Replacing, "verify judges the records again that an operator ha
   expect_import(0);
   expect_exact_merge();
   a.commit(group(), orders, 7);
-  REQUIRE(merge_once() == 0);
+  REQUIRE(merge_once() == 1);
   CHECK(verify_merge().at(0).counts.doubled == 8);
 }
 
