@@ -25,6 +25,8 @@ std::span<std::byte> take_batch(std::span<std::byte>& records) {
   if (!head.is_well_formed() || head.size() > static_cast<std::int64_t>(records.size())) return {};
   const auto entry = records.first(static_cast<std::size_t>(head.size()));
   records = records.subspan(entry.size());
+  // Each length decides where the next one is, so a walk over small batches would wait for memory at every step.
+  if (const auto ahead = 8 * entry.size(); ahead < records.size()) __builtin_prefetch(&records[ahead]);
   return entry;
 }
 

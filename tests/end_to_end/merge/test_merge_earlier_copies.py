@@ -68,7 +68,7 @@ class EarlierCopies(guide_sites.GuideCase):
         write(self.eu, "unread", [*numbered("copied", 100), "later"])
         write(self.hub, "unread", numbered("copied", 100))
         for choice in ("ask", "continue"):
-            self.assert_waits("Grant Read on that topic.*--earlier-copies to none", "--earlier-copies", choice)
+            self.assert_waits("--operation Read --topic unread", "--earlier-copies", choice)
         self.grant("unread", self.hub)
         self.assert_adds("continue", ["later"])
 

@@ -4,6 +4,7 @@
 
 #include "codec/record_batch.hpp"
 #include "codec/varint.hpp"
+#include "proxy/checks/permissions.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/kafka_log.hpp"
 #include "proxy/jobs/copy/reading/own_id.hpp"
@@ -62,6 +63,13 @@ std::vector<std::byte> encode_entries(std::span<const codec::Record> records, co
   return writer.finish(options);
 }
 
+// An error names only the first missing permission. A source's topics are only read.
+static std::string refusal_of(const kafka::Error& error, const kafka::Cluster& cluster, const std::string& topic) {
+  if (!error.is_authorization_failure() || cluster.role() != "destination") return error.what();
+  return "not authorized at the destination: " +
+         cluster.grant_advice({{"Create", "Read", "Write"}, {preflight::topic_resource(topic)}});
+}
+
 InternalTopic::InternalTopic(kafka::Client& client, std::string name, kafka::Configs configs, std::string consequence)
     : client_(client),
       partition_{std::move(name), 0},
@@ -76,7 +84,8 @@ Async<bool> InternalTopic::unless_refused(Async<bool> operation) {
     co_return co_await operation;
   } catch (const kafka::Error& error) {
     if (error.is_retriable() || error.code() == kafka::Code::offset_out_of_range) throw;
-    if (std::exchange(refusal_, error.what()) != error.what())
+    const auto refusal = refusal_of(error, client_.cluster(), partition_.topic);
+    if (std::exchange(refusal_, refusal) != refusal)
       log::warn(fmt::format("topic {} is unavailable, so {}. It needs Create, Read and Write. {}", partition_.topic,
                             consequence_, refusal_));
     co_return false;

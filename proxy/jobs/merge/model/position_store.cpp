@@ -78,9 +78,8 @@ Finding not_kept(const std::string& refusal) {
           Severity::problem,
           {},
           "positions cannot be kept at the destination, and without them a merge could lose or duplicate records",
-          fmt::format("Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` prints it. "
-                      "The cause: {}",
-                      positions_topic_name, refusal)};
+          fmt::format("Let the merge create, read and write the topic {} there. The cause: {}", positions_topic_name,
+                      refusal)};
 }
 
 std::string text_of(const SourceClaim& claim) {

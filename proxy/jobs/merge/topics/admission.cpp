@@ -71,10 +71,10 @@ Async<std::optional<Finding>> judge_compaction(MergeClusters& clusters, const So
     co_return Finding{&merge_found::ends_compaction,
                       Severity::problem,
                       {},
-                      fmt::format("it is not compacted, but topic {} at the destination is. Ending that compaction "
-                                  "would let the topic grow for ever",
-                                  destination.name),
-                      fmt::format("{}. Or add {}, and give the topic a retention", own_topic_remedy(clusters),
+                      fmt::format("topic {} is not compacted, but topic {} at the destination is. Ending that "
+                                  "compaction would let it grow for ever",
+                                  source.name, destination.name),
+                      fmt::format("{}. To let it grow, add {}", own_topic_remedy(clusters),
                                   clusters.accepting(merge_found::ends_compaction))};
   }
   if (!is_compacted(destination.config ? *destination.config : source.config)) co_return std::nullopt;

@@ -63,8 +63,10 @@ Async<std::optional<Finding>> claim_exclusive(const MergeRoute& route, Exclusive
 
 std::string own_topic_remedy(const MergeClusters& clusters) {
   const auto name = fmt::format("{}.{{topic}}", clusters.config.source_id.empty() ? "SITE" : clusters.source_id);
-  return "Give this source topics of its own with " +
-         (clusters.config.is_from_file() ? fmt::format("`into: \"{}\"`", name) : fmt::format("--into '{}'", name));
+  return fmt::format(
+      "Give this source topics of its own with {}, or, to leave its other topics where they are, do that in a separate "
+      "merge for this one",
+      clusters.config.is_from_file() ? fmt::format("`into: \"{}\"`", name) : fmt::format("--into '{}'", name));
 }
 
 Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::string& destination,

@@ -50,6 +50,7 @@ TEST_CASE("verify fails for what both another tool and the merge have copied") {
 
 TEST_CASE("a first copy waits if the destination's default retention would delete it at once") {
   Merging pair;
+  pair.options().batches = config::Batches::keep;  // the old records expire by themselves
   pair.a.create_topic("orders", 1, 1, {{"retention.ms", "-1"}});
   pair.fill(pair.a, orders, 90, pair.clock.timestamp() - std::chrono::weeks(2) / 1ms);
   pair.fill(pair.a, orders, 10);

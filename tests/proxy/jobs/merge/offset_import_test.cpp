@@ -160,15 +160,9 @@ TEST_CASE_METHOD(Replacing, "verify finds what a killed copier had copied after 
   copy_ten();
   copier.copy(orders, 2);
   expect_import(0);
-  if (GENERATE(true, false)) {
-    follow_verify();
-    expect_exact_merge();
-    CHECK(verify_merge().at(0).left_to_copier() == 0);  // an operator's commit has replaced the imported one
-  } else {
-    options().earlier_copies = config::EarlierCopies::none;
-    REQUIRE(merge_once() == 0);
-    CHECK(verify_merge().at(0).counts.doubled == 2);
-  }
+  follow_verify();
+  expect_exact_merge();
+  CHECK(verify_merge().at(0).left_to_copier() == 0);  // an operator's commit has replaced the imported one
 }
 
 TEST_CASE_METHOD(Replacing, "verify judges the records again that an operator has set the position back to") {

@@ -280,7 +280,7 @@ TEST_CASE("a mirror that lags is waited for") {
   pair.mirror->faults->decide = [](const config::HostPort&, std::string_view api) {
     return api == "Produce" ? memory::Fault::delay : memory::Fault::none;
   };
-  pair.fill(pair.a, orders, 1000, {}, 2000);
+  pair.fill(pair.a, orders, 10'000, {}, 2000);
   pair.expect_reason("lagging", "Wait for the mirror");
   REQUIRE(pair.has_copy(pair.a, pair.b));
   pair.expect_status({});

@@ -162,7 +162,7 @@ TEST_CASE("a topic that holds back offsets is to be excluded only if the mirror 
   else
     pair.b.add_acl(deny(mirror_user, Operation::write, "new"));
   pair.run_for(1s);
-  pair.fill(pair.a, {"new", 0}, 3000, {}, 2000);
+  pair.fill(pair.a, {"new", 0}, 10'000, {}, 2000);
   pair.process();
   const auto status = pair.status(pair.forth);
   INFO(status.text);

@@ -327,10 +327,10 @@ TEST_CASE("a semaphore grants in order, skips cancelled waiters, and lets an ove
 
 TEST_CASE("uncompressed batches of a large slice are joined although they are not small") {
   FixedLog log;
-  const int count = GENERATE(100, 300);
-  for (int i = 0; i < count; ++i) log.add(i, 1, large);
+  const int count = GENERATE(5, 10);
+  for (int i = 0; i < count; ++i) log.add(i, 1, 100'000);
   const auto writes = log.plan();
-  CHECK(writes.size() == (count == 100 ? 100 : 8));
+  CHECK(writes.size() == (count == 5 ? 5 : 2));
   CHECK(written(writes) == log.records);
 }
 
