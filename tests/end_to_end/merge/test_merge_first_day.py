@@ -97,7 +97,8 @@ class FirstDay(unittest.TestCase):
             for topic in ("_schemas", "_plain"):
                 site.create_topic(topic, configs=compacted)
                 source_topics.produce(site, topic, source_topics.records(5, name))
-            merges.append({"name": name, "source": {"bootstrap_servers": site.bootstrap}, "topics": ["_.*"]})
+            merge = {"name": name, "source": {"bootstrap_servers": site.bootstrap}, "topics": ["_.*"]}
+            merges.append(merge | {"accept": ["shared_keys"]})
         file = File(json.dumps({"version": 1, "destination": {"bootstrap_servers": HUB.bootstrap}, "merges": merges}))
         output = file.run("check", "--connect", exit_code=PROBLEM)
         self.assertEqual(output.count("topic _schemas holds the state of a schema registry"), 2, output)

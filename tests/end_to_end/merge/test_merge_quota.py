@@ -115,9 +115,10 @@ class ReadQuota(Backlog):
 
     @contextlib.contextmanager
     def half_used_quota(self):
-        """Another client with the same ID reads half of the rate."""
+        """Another client with the same ID reads half of the rate, and the topic TOPIC-live has some traffic."""
         topic, size, stopped = f"{self.topic}-other", self.RATE // 20, threading.Event()
-        SOURCE.create_topic(topic)
+        for name in (topic, f"{self.topic}-live"):
+            SOURCE.create_topic(name)
         write_values(SOURCE, topic, [bytes(size)])
         fetch = {"max_bytes": size, "topics": [{"topic": topic, "partitions": [{"partition_max_bytes": size}]}]}
 
@@ -125,6 +126,7 @@ class ReadQuota(Backlog):
             with kafka_wire.Connection(*SOURCE.address(), client_id="mirrorpid") as connection:
                 while not stopped.wait(0.1):
                     connection.call("Fetch", 11, fetch)
+                    write_values(SOURCE, f"{self.topic}-live", [b"live"])
 
         with admin.quota(SOURCE, "mirrorpid", "consumer_byte_rate", self.RATE):
             reader = threading.Thread(target=read)
@@ -136,13 +138,14 @@ class ReadQuota(Backlog):
                 reader.join()
 
     def test_a_merge_gets_the_free_half_and_names_the_quota(self):
-        self.write_backlog("read-by-merge", batches=14, batch_records=10)
+        self.write_backlog("read-by-merge", batches=20, batch_records=10)
         with self.half_used_quota():
-            process = self.start()
+            process = self.start(f"{self.topic}-live")
             wait_until(lambda: "a quota at broker" in process.log(), merging.TIMEOUT, "the warning")
             self.assertIn(copying.run("status", SOURCE, DESTINATION, self.topic, "--merged")[0], (0, PROBLEM))
             wait_until(lambda: merging.end_sum(DESTINATION, self.topic) == self.records, 120, "the backlog")
         self.assertEqual(process.terminate(), 0, process.log_tail())
+        self.assertNotRegex(process.log(), "partition=read-by-merge-live-0 code=throttled")
         self.assert_exact_after_a_last_run()
 
     @long_only

@@ -102,16 +102,18 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
       if (queue.is_sent()) finish_slice(queue);
     }
     state_.details.withheld += state_.batches->take_withheld(state_.progress.status().position);
-    if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
     note_slowness(lag);
   }
 }
 
-void PartitionSender::note_slowness(const LagCause& lag) {
+void PartitionSender::note_slowness(LagCause& lag) {
   const auto& status = state_.progress.status();
-  const bool is_throttled = status.position < status.source_stable &&
-                            state_.clusters.source.cluster().fetch_pressure() == kafka::FetchPressure::quota;
-  const auto* cause = is_throttled ? &merge_found::throttled_at_source : lag.cause();
+  if (status.position >= status.source_stable)
+    lag.note_caught_up();
+  else
+    lag.note_behind(state_.clusters.source.cluster().fetch_pressure() == kafka::FetchPressure::quota,
+                    state_.scheduler.now());
+  const auto* cause = lag.cause();
   if (cause != state_.findings.condition()) state_.findings.set_condition(slowness(state_.clusters, cause));
 }
 

@@ -20,7 +20,7 @@ class PartitionSender {
   void finish_slice(BatchQueue& queue);
   void take_slice_ahead(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
   Async<> claim_schema_ids();
-  void note_slowness(const LagCause& lag);
+  void note_slowness(LagCause& lag);
   Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs, bool is_live);
   Async<std::size_t> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);

@@ -64,19 +64,33 @@ Async<std::optional<Finding>> judge_read_access(MergeClusters& clusters, std::st
           clusters.destination.cluster().grant_advice({{"Read"}, {preflight::topic_resource(destination)}})};
 }
 
+// A topic can serve a compacted source and one that is not only by keeping all their records.
+static std::optional<Finding> endless_growth(const MergeClusters& clusters, const SourceTopic& source,
+                                             const DestinationTopic& destination) {
+  if (!destination.config || clusters.accepts(merge_found::ends_compaction)) return std::nullopt;
+  const bool is_plain = ends_compaction(*destination.config, source.config);
+  if (!is_plain && !ends_retention(*destination.config, source.config)) return std::nullopt;
+  const auto writers = clusters.positions.sources_of(destination.name, destination.id);
+  const bool is_alone = !writers.empty() && std::ranges::all_of(writers, [&](const auto& writer) {
+    return writer.first.source_id == clusters.source_id && writer.first.source.topic == source.name;
+  });
+  if (is_alone && !is_plain) return std::nullopt;  // it keeps only what its source has had
+  const auto accepting = "To let it grow, add " + clusters.accepting(merge_found::ends_compaction);
+  return Finding{&merge_found::ends_compaction,
+                 Severity::problem,
+                 {},
+                 fmt::format("topic {} is {}, but topic {} at the destination is {}. To keep all records, that topic "
+                             "would have to grow for ever",
+                             source.name, is_plain ? "not compacted" : "compacted", destination.name,
+                             is_plain ? "compacted" : "not"),
+                 (is_alone ? "Set its cleanup.policy and retention.ms as at the source" : own_topic_remedy(clusters)) +
+                     ". " + accepting};
+}
+
 Async<std::optional<Finding>> judge_compaction(MergeClusters& clusters, const SourceTopic& source,
                                                const DestinationTopic& destination, kafka::AdminMode mode) {
-  if (destination.config && ends_compaction(*destination.config, source.config)) {
-    if (clusters.accepts(merge_found::ends_compaction)) co_return std::nullopt;
-    co_return Finding{&merge_found::ends_compaction,
-                      Severity::problem,
-                      {},
-                      fmt::format("topic {} is not compacted, but topic {} at the destination is. Ending that "
-                                  "compaction would let it grow for ever",
-                                  source.name, destination.name),
-                      fmt::format("{}. To let it grow, add {}", own_topic_remedy(clusters),
-                                  clusters.accepting(merge_found::ends_compaction))};
-  }
+  if (auto growth = endless_growth(clusters, source, destination)) co_return growth;
+  if (destination.config && ends_compaction(*destination.config, source.config)) co_return std::nullopt;  // accepted
   if (!is_compacted(destination.config ? *destination.config : source.config)) co_return std::nullopt;
   const MergeSettings settings{{source.id, destination.id}};
   const MergeRoute route{clusters, {source.name, 0}, {destination.name, 0}, settings};

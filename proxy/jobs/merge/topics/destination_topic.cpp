@@ -49,6 +49,11 @@ bool ends_compaction(const kafka::TopicConfig& topic, const kafka::TopicConfig& 
   return is_created_by_merge(topic) && is_compacted(topic) && !source.values.empty() && !is_compacted(source);
 }
 
+bool ends_retention(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  return is_created_by_merge(topic) && !is_compacted(topic) && is_compacted(source) &&
+         retention_limit(topic, "retention.ms") >= 0 && retention_limit(source, "retention.ms") < 0;
+}
+
 // Brokers refuse a maximum below the minimum.
 kafka::Configs settings_to_erase(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   if (!is_compacted(topic) || !erases_later(topic, source) ||

@@ -12,6 +12,8 @@ kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::To
 
 // Whether that ends its compaction.
 bool ends_compaction(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
+// The opposite: a compacted source would give a topic that does not compact an unlimited retention.
+bool ends_retention(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 // The max.compaction.lag.ms with which `topic` erases a value no later than `source`. Empty: it has that, or cannot.
 kafka::Configs settings_to_erase(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 

@@ -16,7 +16,19 @@ Async<bool> is_own(const MergeRoute& route, Exclusive what, TopicClaim other) {
     if (!former || former->name != other.topic) co_return false;
   }
   if (other.source_id == route.clusters.source_id) co_return true;
-  const auto choice = co_await find_position(route);
+  // Only a partition that was merged under a former ID remembers it, and the route's own can be newer.
+  auto& clusters = route.clusters;
+  const auto merged = clusters.positions.topics_of(clusters.source_id, route.to.topic);
+  const auto is_claimed = [&](const PositionKey& key) { return key.source.topic == other.topic; };
+  const auto& listed = clusters.source.metadata().topics;
+  auto settings = route.settings;
+  kafka::TopicPartition first{route.from.topic, 0};
+  if (std::ranges::any_of(merged, is_claimed) && listed.contains(other.topic)) {
+    first.topic = other.topic;
+    settings.source_id = listed.at(other.topic).id;
+  }
+  const MergeRoute oldest{clusters, first, clusters.destination_of(first), settings};
+  const auto choice = co_await find_position(oldest);
   co_return choice.own_ids.contains(other.source_id);
 }
 
@@ -76,7 +88,7 @@ Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::s
     return {&type,
             Severity::problem,
             {},
-            fmt::format("topic {} at the destination is compacted and also gets {}, so equal keys would overwrite each "
+            fmt::format("topic {} at the destination is compacted and also has {}, so equal keys would overwrite each "
                         "other's records",
                         destination, other),
             fmt::format("{}. If their keys differ or are meant to do that, add {}", own_topic_remedy(clusters),
@@ -85,9 +97,10 @@ Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::s
           Severity::problem,
           {},
           fmt::format("its values begin like schema ids, which are not translated, and topic {} at the destination "
-                      "also gets {}. With the ids of two registries there, consumers would use wrong schemas",
+                      "also has {}. With the ids of two registries there, consumers would use wrong schemas",
                       destination, other),
-          fmt::format("Set {}. If the topic's consumers use this source's registry, or these are no ids, add {}",
+          fmt::format("Set {}. If the topic's consumers use this source's registry, or these are no ids but, for "
+                      "example, Java's longs, add {}",
                       registry_settings(clusters), clusters.accepting(type))};
 }
 

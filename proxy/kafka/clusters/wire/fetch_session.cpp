@@ -54,7 +54,7 @@ Async<> FetchSession::exchange() {
   const auto response = co_await pending;
   budget_.count_response(response->bytes.size());
   const auto& fields = response->fields;
-  quota_.note_response(fields, message.size_max);
+  quota_.note_response(fields, response->bytes.size(), message.size_max);
   if (code_of(fields) != Code::none) {
     if (epoch_ == 0) throw broker_error(code_of(fields));
     is_valid_ = false;  // the broker has evicted the session

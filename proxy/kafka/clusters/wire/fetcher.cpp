@@ -71,7 +71,7 @@ Async<> Fetcher::exchange() {
   auto pending =
       channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
   const auto response = co_await pending;
-  if (quota_.note_response(response->fields, expected)) {
+  if (quota_.note_response(response->fields, response->bytes.size(), expected)) {
     const auto now = channel_.scheduler().now();
     paused_until_ = now + throttle_time_of(response->fields);
     dropped_since_ = dropped_since_.value_or(now);

@@ -7,13 +7,13 @@ namespace proxy::kafka {
 
 using namespace std::chrono_literals;
 
-bool ReadQuota::note_response(const codec::MessageValue& response, std::size_t size) {
+bool ReadQuota::note_response(const codec::MessageValue& response, std::size_t received, std::size_t requested) {
   const auto pause = throttle_time_of(response);
   if (pause <= 0ms || !response["Responses"].elements.empty()) {
-    size_max_ = std::min(2 * size_max_, unlimited);
+    if (2 * received >= size_max_) size_max_ = std::min(2 * size_max_, unlimited);
     return false;
   }
-  size_max_ = std::max(fit(size) / 4, size_min);
+  size_max_ = std::max(fit(requested) / 4, size_min);
   budget_.note_throttled(pause);
   if (scheduler_.now() >= next_warning_) {
     next_warning_ = scheduler_.now() + 5min;

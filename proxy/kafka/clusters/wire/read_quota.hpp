@@ -9,7 +9,7 @@ namespace proxy::kafka {
 //
 // A broker drops a whole response that would exceed a quota, and does not tell how much is left. If other clients share
 // the quota, the same request would never pass. So requests shrink after each dropped response, and grow again after
-// each one that has passed.
+// each large one that has passed. Small responses, such as those of live traffic, prove nothing.
 class ReadQuota {
  public:
   ReadQuota(Scheduler& scheduler, std::string broker, FetchBudget& budget)
@@ -17,8 +17,8 @@ class ReadQuota {
 
   // A first batch that is larger is still returned whole.
   std::size_t fit(std::size_t size) const { return std::min(size, size_max_); }
-  // Returns whether the broker has dropped the response to a request for up to `size` bytes.
-  bool note_response(const codec::MessageValue& response, std::size_t size);
+  // Returns whether the broker has dropped the response. Both sizes are in bytes.
+  bool note_response(const codec::MessageValue& response, std::size_t received, std::size_t requested);
   // For a lookup that cannot wait any longer.
   Error refusal() const;
 

@@ -207,6 +207,7 @@ TEST_CASE("a clone at its original's address takes no position that only a delet
   }
   REQUIRE(pair.a.read(orders).size() == 92);
   pair.aim(pair.a, "us");
+  pair.options().accepted = {"ends_compaction"};
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.has_each_once(192));
 }

@@ -112,12 +112,13 @@ TEST_CASE("both sites stop when their shared topic becomes compacted") {
   CHECK(hub.copy_once(hub.first) == 1);
 }
 
-TEST_CASE("a source waits before it ends the compaction of a topic") {
-  SharingSites hub({}, compacted_table);
+TEST_CASE("the second source waits if only one is compacted, whichever starts first") {
+  const bool is_first_compacted = GENERATE(true, false);
+  auto hub = is_first_compacted ? SharingSites({}, compacted_table) : SharingSites(compacted_table, {});
   hub.merge_first_site();
   hub.write(hub.a, "v");
   hub.expect_wait("ends_compaction");
-  CHECK(hub.setting("cleanup.policy") == "compact");
+  CHECK((is_first_compacted ? hub.setting("cleanup.policy") == "compact" : hub.setting("retention.ms") != "-1"));
   hub.expect_accepted("ends_compaction");
   CHECK(hub.setting("cleanup.policy") == "delete");
 }
@@ -176,6 +177,21 @@ TEST_CASE("a second site waits before it mixes its schema ids with the first one
   hub.merge_first_site(framed(2, "v"));
   hub.expect_accepted("shared_registry");
   hub.merge_first_site(framed(2, "v"));
+}
+
+TEST_CASE("a source that has changed its ID is no rival of its new partitions and topics") {
+  SharingSites hub;
+  hub.first.merge->into = "orders";
+  hub.merge_first_site(framed(1, "v"));
+  hub.first = merge_route(hub, hub.us, hub.b, "us-1");
+  hub.first.merge->into = "orders";
+  hub.merge_first_site(framed(1, "v"));
+  hub.us.add_partitions("orders", 2);
+  hub.us.create_topic("web", 1, 1);
+  for (const auto& partition : {TopicPartition{"orders", 1}, TopicPartition{"web", 0}})
+    REQUIRE(hub.us.produce("User:admin", partition, {{hub.clock.timestamp(), partition.topic, framed(1, "v")}}));
+  CHECK(hub.copy_once(hub.first) == 0);
+  CHECK(hub.b.log_end(orders) + hub.b.log_end({"orders", 1}) == 4);
 }
 
 TEST_CASE("a second site also waits if its topic was empty at the start") {
