@@ -81,7 +81,8 @@ def demonstrate(sources: dict[str, kafka.Cluster], destination: kafka.Cluster) -
     say("\n== 3. The same batches, merged with mapped producer IDs")
     to = destination.bootstrap[0]
     for cluster in sources.values():
-        run_mirrorpid("merge", "--from", cluster.bootstrap[0], "--to", to, TOPIC, "--into", MERGED, "--batches", "keep", "--once")
+        options = "--into", MERGED, "--batches", "keep", "--once"
+        run_mirrorpid("merge", "--from", cluster.bootstrap[0], "--to", to, TOPIC, *options)
     sent, stored = len(sources) * BATCHES * BATCH_RECORDS, show_log(destination, MERGED)
     say(f"{sent} records were sent, and {stored} are in the log.")
     if stored != sent:

@@ -1,5 +1,6 @@
 """Sites and a hub at which the merge's user has exactly the ACLs of docs/merge-guide.md."""
 
+import contextlib
 import json
 import re
 import subprocess
@@ -38,7 +39,7 @@ def _guide_acls(is_hub, topic):
                 }
 
 
-def _filter(topic, operation):
+def _filter(topic, operation, permission):
     return {
         "resource_type_filter": secured.TOPIC,
         "resource_name_filter": topic,
@@ -46,12 +47,12 @@ def _filter(topic, operation):
         "principal_filter": None,
         "host_filter": None,
         "operation": operation,
-        "permission_type": secured.ALLOW,
+        "permission_type": permission,
     }
 
 
-def _has_acls(cluster, topic, operation):
-    return bool(admin.call(cluster, "DescribeAcls", 3, _filter(topic, operation))["resources"])
+def _has_acls(cluster, topic, operation, permission=secured.ALLOW):
+    return bool(admin.call(cluster, "DescribeAcls", 3, _filter(topic, operation, permission))["resources"])
 
 
 def grant(cluster, topic, is_hub):
@@ -64,6 +65,22 @@ def revoke(cluster, topic, operation=1):
     acls = {"resource_type": secured.TOPIC, "resource_name": topic, "principal": None, "host": None}
     admin.call(cluster, "DeleteAcls", 3, {"filters": [acls | {"operation": operation, "permission_type": 1}]})
     wait_until(lambda: not _has_acls(cluster, topic, operation), TIMEOUT, f"the ACLs of {topic} to be gone")
+
+
+@contextlib.contextmanager
+def read_denied(cluster, topic):
+    def is_denied():
+        return _has_acls(cluster, topic, secured.READ, secured.DENY)
+
+    secured.allow(cluster, {secured.TOPIC: [secured.READ]}, name=topic, permission=secured.DENY)
+    try:
+        wait_until(is_denied, TIMEOUT, "the denial")
+        yield
+    finally:
+        acls = {"resource_type": secured.TOPIC, "resource_name": topic, "principal": None, "host": None}
+        denial = acls | {"operation": secured.READ, "permission_type": secured.DENY}
+        admin.call(cluster, "DeleteAcls", 3, {"filters": [denial]})
+        wait_until(lambda: not is_denied(), TIMEOUT, "the end of the denial")
 
 
 def as_user(cluster):

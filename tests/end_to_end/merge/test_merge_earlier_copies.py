@@ -26,11 +26,14 @@ class EarlierCopies(guide_sites.GuideCase):
     def group(self):
         return f"mirrorpid-merge-{self.topic}"
 
-    def assert_waits(self, pattern, *words, site="eu"):
+    def assert_writes_nothing(self, pattern, *words, site="eu"):
         end = self.hub.end_offset(self.topic, 0)
         self.assertRegex(self.run_on(1, "merge", *words, site=site), pattern)
-        self.assertIn("position_missing", self.run_on(PROBLEM, "status", "--format", "json", *words, site=site))
         self.assertEqual(self.hub.end_offset(self.topic, 0), end)
+
+    def assert_waits(self, pattern, *words, site="eu"):
+        self.assert_writes_nothing(pattern, *words, site=site)
+        self.assertIn("position_missing", self.run_on(PROBLEM, "status", "--format", "json", *words, site=site))
 
     def assert_adds(self, choice, texts, site="eu"):
         """`verify` runs without the flag, so it needs the stored choice."""
@@ -67,10 +70,17 @@ class EarlierCopies(guide_sites.GuideCase):
         guide_sites.revoke(self.hub, "unread", secured.READ)
         write(self.eu, "unread", [*numbered("copied", 100), "later"])
         write(self.hub, "unread", numbered("copied", 100))
-        for choice in ("ask", "continue"):
-            self.assert_waits("--operation Read --topic unread", "--earlier-copies", choice)
+        for choice in ("none", "ask", "continue"):
+            self.assert_writes_nothing("--operation Read --topic unread", "--earlier-copies", choice)
         self.grant("unread", self.hub)
         self.assert_adds("continue", ["later"])
+
+    def test_a_user_without_access_to_the_positions_topic_gets_the_whole_acl(self):
+        self.create("unkept", self.eu, self.hub)
+        write(self.eu, "unkept", ["order"])
+        self.enterContext(guide_sites.read_denied(self.hub, "__mirrorpid_merges"))
+        acl = "--operation Create --operation Read --operation Write --topic __mirrorpid_merges"
+        self.assert_writes_nothing(acl)
 
     def test_a_site_that_another_tool_has_moved_is_told_which_source_has_its_records(self):
         self.create("moved", self.eu, self.us, self.hub)

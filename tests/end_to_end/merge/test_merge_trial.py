@@ -283,7 +283,8 @@ class RefusedSettings(FilteredCase):
         platform = faulty.RefusesTopics(lambda configs, _: _is_compacted(configs))
         exit_code, result = self.check(platform, "--connect", **self.both)
         self.assertEqual(exit_code, 3, result)
-        command = re.search(rf"`(kafka-topics.sh [^`]*{_STATE}.*?)`", _text(problems_in(result), "own_topic_refused"))[1]
+        refusals = _text(problems_in(result), "own_topic_refused")
+        command = re.search(rf"`(kafka-topics.sh [^`]*{_STATE}.*?)`", refusals)[1]
         proxy = self.proxy()
         self.addCleanup(proxy.close)
         proxy.launch(fresh_ports=True)
