@@ -111,7 +111,7 @@ class Examples(unittest.TestCase):
 
         for name, source_id in SOURCE_IDS.items():  # the guide's ids, whose regions collide
             source = f"--from {name}:9092 --source-id {source_id}"
-            self.run_mirrorpid(f"merge {source} --to hub:9092 orders --into collided --once")
+            self.run_mirrorpid(f"merge {source} --to hub:9092 orders --into collided --batches keep --once")
         readme = self.page("README.md").sections["Merge clusters"]
         self.shell.write({"mirrorpid.yaml": pages.code_blocks(readme, "yaml")[0]})
         self.run_opening("state-topic.md")

@@ -1,6 +1,7 @@
 """With its shortest command line, a merge waits or fails where it could otherwise harm records."""
 
 import json
+import time
 import unittest
 
 from tests.end_to_end import admin, copying, source_topics
@@ -53,12 +54,12 @@ class SharedTopics(sites.SitesCase):
         merge = Merge(EU, HUB, "held")
 
         def seconds_behind():
-            write(EU, "held", ["other"], partition=1)
+            write(EU, "held", ["other"], partition=1, timestamps=[time.time_ns() // 10**6])
             report = copying.run("status", EU, HUB, "held", "--merged", "--format", "json")[1]
             return max((topic["behind_seconds"] or 0 for topic in json.loads(report)["merges"][0]["topics"]), default=0)
 
         with merge.running(), admin.transaction(EU, "held") as producer:
-            source_topics.produce(EU, "held", [(None, b"open")], **producer)
+            source_topics.produce(EU, "held", [(None, b"open")], timestamp=time.time_ns() // 10**6, **producer)
             wait_until(lambda: seconds_behind() >= 15, 50, "the wait in the report")
 
 

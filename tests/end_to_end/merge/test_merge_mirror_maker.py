@@ -126,7 +126,8 @@ class Replacement(unittest.TestCase):
         self.wait_for_traffic(loads[1], self.site)
         copied = ends(self.hub, prefix)
 
-        merge = Merge(self.site, self.hub, PATTERN, *(("--into", prefix + "{topic}") if prefix else ()))
+        into = ("--into", prefix + "{topic}") if prefix else ()
+        merge = Merge(self.site, self.hub, PATTERN, *into, "--accept", "topics_differ")  # the copies keep less
         with merge.running() as process:
             wait_until(lambda: "--earlier-copies to continue" in process.log(), merging.TIMEOUT, "the message")
             with self.subTest("status, while the merge creates its own topics"):

@@ -159,7 +159,7 @@ class Schemas(unittest.TestCase):
     def test_avro_keys_decode_and_tombstones_stay_null_in_joined_batches_with_a_header(self):
         written = self.write(SITES, "profiles", "--keyed", configs={"cleanup.policy": "compact"})
         self.assertEqual(sum(record["value"] is None for record in written), 12)
-        example = Example("profiles", origin_header="origin")
+        example = Example("profiles", origin_header="origin", accept="shared_keys")
         with example.serving():
             example.wait_for(len(written))
         self.assert_decodes(example.into, written, "--keyed")
@@ -255,7 +255,7 @@ class Schemas(unittest.TestCase):
 
     def test_check_fails_for_two_sources_without_registries(self):
         self.write(SITES, "shared")
-        output = Example("shared", dict.fromkeys(CLUSTERS)).run("check", "--connect", "--format", "json", exit_code=1)
+        output = Example("shared", dict.fromkeys(CLUSTERS)).run("check", "--connect", "--format", "json", exit_code=3)
         self.assertEqual(output.count('"shared_registry"'), 1, output)
         self.assertIn("`schema_registry`", output)
 

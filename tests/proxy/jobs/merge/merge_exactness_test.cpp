@@ -46,7 +46,8 @@ struct Exactness : Merging {
   }
 
   void write_chained(mapping::Region region) {
-    REQUIRE(a.produce("User:admin", orders, {{clock.timestamp(), std::to_string(++keys), "v"}}, memory::Acks::all,
+    ++keys;
+    REQUIRE(a.produce("User:admin", orders, {{clock.timestamp(), std::to_string(keys), "v"}}, memory::Acks::all,
                       {mapping::layout::pack(region, {5}).value, 0, keys}));
   }
 
