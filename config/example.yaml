@@ -112,7 +112,7 @@ merges:
     exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     batches: join                     # joined small batches carry one ID for the source instead of each producer's
-    # linger: 100ms                   # fewer requests for live traffic, which arrives later; without it 20ms
+    # linger: 100ms                   # fewer requests for live traffic, which arrives later; without it 35ms
     # groups: ['billing-.*']          # consumer groups whose offsets follow, in topics that have one source
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
@@ -134,7 +134,7 @@ mirrors:
       # client_file: /etc/mirrorpid/asia.properties
     topics: [orders, 'payments\..*']  # whole names, as regular expressions
     exclude: ['payments\.test']
-    groups: ['.*']                    # consumer groups whose offsets go along; without it none do
+    # groups: ['billing-.*']          # consumer groups whose offsets go along; without it all do, with [] none
     topic_prefix: asia.               # of the names at the destination; without it they are the same
     # group: mirrorpid-asia           # that instances share; without it it is made of the destination's cluster id
     rate_max: 200MiB                  # a second; without it there is no limit
@@ -147,7 +147,9 @@ mirrors:
     # seeding: auto                   # of compacted topics; or always, never
     # backfill: auto                  # of histories with many holes; or always, never
     # pipelining: on                  # the faster write path for partitions that holes hold back
-    # hold_offsets: 20m               # how long offsets wait for all that was written before their commits
+    # hold_offsets: on                # offsets wait for all that was written before their commits; or 20m, off
+    # linger: 100ms                   # as for a merge
+    # accept: [open_copy]             # the codes of findings that do not stop this mirror
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <unordered_map>
 
+#include "config/accepted.hpp"
 #include "config/file_limits.hpp"
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
@@ -30,16 +31,6 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
   const milliseconds fraction(std::stoi((parts[7].str() + "000").substr(0, 3)));
   return sys_days(date).time_since_epoch() + hours(number(4)) + minutes(number(5)) + seconds(number(6)) + fraction -
          zone;
-}
-
-void read_accepted(Reader& reader, const Entry* entry, std::set<std::string>& accepted) {
-  if (entry == nullptr) return;
-  const auto add = [&](const YamlNode& node) {
-    if (const auto codes = reader.read(node, parse_accepted_codes))
-      accepted.insert(codes->value.begin(), codes->value.end());
-  };
-  if (entry->value->kind != YamlNode::Kind::list) return add(*entry->value);
-  for (const auto& item : entry->value->items) add(*item);
 }
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
@@ -67,8 +58,7 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
                 "'group' names the merge's own consumer group. For groups that follow it, write 'groups'");
   section.read("chained", merge.chained, parse_chained);
   section.read("batches", merge.batches, parse_batches);
-  read_accepted(reader, section.find("accept"), merge.accepted);
-  section.read("linger", merge.linger, parse_linger);
+  read_accepted(reader, section, merge, parse_merge_codes);
   section.read("alter_topics", merge.alter_topics, parse_alter_topics);
   section.read("origin_header", merge.origin_header, parse_header_name);
   section.read("source_id", merge.source_id, parse_source_id);
@@ -240,16 +230,6 @@ Parsed<Chained> parse_chained(std::string_view text) {
 Parsed<EarlierCopies> parse_earlier_copies(std::string_view text) {
   return parse_choice<EarlierCopies>(
       text, {{"ask", EarlierCopies::ask}, {"continue", EarlierCopies::resume}, {"none", EarlierCopies::none}});
-}
-
-Parsed<std::vector<std::string>> parse_accepted_codes(std::string_view text) {
-  static const std::vector<std::string> acceptable{"ends_compaction", "partitions_changed", "position_inferred",
-                                                   "position_reset",  "shared_keys",        "shared_region",
-                                                   "shared_registry", "topics_differ"};
-  auto codes = split_list(text);
-  const auto is_acceptable = [](const std::string& code) { return std::ranges::count(acceptable, code) > 0; };
-  if (!codes.empty() && std::ranges::all_of(codes, is_acceptable)) return {std::move(codes), {}};
-  return {{}, "is not a finding that a merge can accept: use " + boost::algorithm::join(acceptable, ", ")};
 }
 
 Parsed<AlterTopics> parse_alter_topics(std::string_view text) {

@@ -17,8 +17,6 @@ Parsed<std::int32_t> parse_partition_count(std::string_view text);
 Parsed<Chained> parse_chained(std::string_view text);
 Parsed<EarlierCopies> parse_earlier_copies(std::string_view text);
 Parsed<AlterTopics> parse_alter_topics(std::string_view text);
-// One code of a finding that a merge can accept, or several with commas between them.
-Parsed<std::vector<std::string>> parse_accepted_codes(std::string_view text);
 
 // Why `start` and `earlier_copies` contradict each other. Empty if they do not.
 std::string start_conflict(const Merge& merge);

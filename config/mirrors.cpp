@@ -4,6 +4,7 @@
 #include <boost/regex.hpp>
 #include <set>
 
+#include "config/accepted.hpp"
 #include "config/clusters.hpp"
 #include "config/file_limits.hpp"
 #include "config/fingerprint.hpp"
@@ -46,11 +47,16 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, s
                          "pipelining",
                          "hold_offsets",
                          "acls",
-                         "quotas"});
+                         "quotas",
+                         "linger",
+                         "accept"});
   Mirror mirror;
   read_copy(reader, node, section, config, names, RegistryKey::refused, mirror);
-  read_mirror_settings(section, mirror);
-  read_patterns(reader, section.find("groups"), mirror.groups);
+  read_mirror_settings(reader, section, mirror);
+  const Entry* groups = section.find("groups");
+  mirror.has_default_groups = groups == nullptr;
+  if (groups != nullptr) mirror.groups.clear();
+  read_patterns(reader, groups, mirror.groups);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
   return mirror;
 }
@@ -101,9 +107,11 @@ void read_copy_settings(Reader& reader, const Section& section, Copy& copy) {
   section.read("replication_factor", copy.replication_factor, parse_replication_factor);
   section.read("start", copy.start, parse_start);
   section.read("pipelining", copy.pipelining, parse_pipelining);
+  section.read("linger", copy.linger, parse_linger);
 }
 
-void read_mirror_settings(const Section& section, Mirror& mirror) {
+void read_mirror_settings(Reader& reader, const Section& section, Mirror& mirror) {
+  read_accepted(reader, section, mirror, parse_mirror_codes);
   section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("seeding", mirror.seeding, parse_seeding);

@@ -22,7 +22,7 @@ void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>&
 
 // The keys that a mirror shares with `switch`. A merge has the first kind too.
 void read_copy_settings(Reader& reader, const Section& section, Copy& copy);
-void read_mirror_settings(const Section& section, Mirror& mirror);
+void read_mirror_settings(Reader& reader, const Section& section, Mirror& mirror);
 
 // A pattern of whole names.
 Parsed<std::string> parse_pattern(std::string_view text);

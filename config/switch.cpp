@@ -13,7 +13,7 @@ void read_switch(Reader& reader, const Section& root, Config& config,
   const Section section(reader, *entry.value, entry.key->place,
                         {"peer", "topics", "exclude", "rate_max", "memory_max", "session_timeout", "follow_log_start",
                          "log_start_delay", "replication_factor", "start", "seeding", "backfill", "pipelining",
-                         "hold_offsets", "acls", "quotas", "delete_copies_after"});
+                         "hold_offsets", "acls", "quotas", "delete_copies_after", "linger", "accept"});
   auto& switching = config.switching.emplace();
   if (const Entry* peer = section.find("peer")) switching.peer = read_peer(*peer);
   section.read("delete_copies_after", switching.delete_copies_after, [](std::string_view text) {
@@ -24,9 +24,8 @@ void read_switch(Reader& reader, const Section& root, Config& config,
   mirror.name = "switch";
   mirror.origin = Origin::switching;
   mirror.place = entry.key->place;
-  mirror.groups = {".*"};
   read_copy_settings(reader, section, mirror);
-  read_mirror_settings(section, mirror);
+  read_mirror_settings(reader, section, mirror);
   if (mirror.topics.empty()) mirror.topics = {".*"};
   mirror.fingerprint = fingerprint(reader, *entry.value, NamedFiles::counted);
   mirror.fingerprint += 3 * config.destination.fingerprint_with_files;

@@ -54,8 +54,8 @@ def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
     consume(a, range(3))
 
     say("\n== 2. Mirror the topic and the group to B, and compare")
-    run("mirror", a, b, "--groups", GROUP, "--once")
-    run("verify", a, b, "--groups", GROUP)
+    run("mirror", a, b, "--once")
+    run("verify", a, b)
 
     say("\n== 3. Promote B: it gets the latest orders, and A refuses any more")
     produce(a, range(5, 7))
@@ -68,8 +68,8 @@ def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
 
     say("\n== 5. Reverse: A becomes the standby, and only the new orders are copied")
     run("reverse", b, a, "--yes")
-    run("mirror", b, a, "--groups", GROUP, "--once")
-    run("verify", b, a, "--groups", GROUP)
+    run("mirror", b, a, "--once")
+    run("verify", b, a)
     say("\nEvery order was consumed once, and has the same offset in both clusters. See docs/failover.md for more.")
 
 

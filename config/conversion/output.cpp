@@ -81,6 +81,7 @@ OutputFolder render_folder(const std::string& destination, const std::vector<Con
     emit_list(out, "topics", job.selection.topics);
     emit_list(out, "exclude", job.selection.exclude);
     emit_list(out, "groups", job.groups);
+    if (!is_merge && job.groups.empty()) out << "groups" << YAML::Flow << YAML::BeginSeq << YAML::EndSeq;
     is_merge ? emit_merge_keys(out, job, choices) : emit_mirror_keys(out, job);
     if (job.replication_factor) out << "replication_factor" << *job.replication_factor;
     out << YAML::EndMap;

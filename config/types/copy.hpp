@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct Copy {
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Start start = {};
   bool pipelining = true;                // whether batches may be sent with acks=0, ahead of one that is acknowledged
+  std::chrono::milliseconds linger{35};  // between two fetches from a broker, once the job has caught up
+  std::set<std::string> accepted = {};   // the codes of findings that do not stop it
   Origin origin = Origin::command_line;  // there, `name` means nothing
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp

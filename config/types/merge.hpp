@@ -30,7 +30,6 @@ struct Merge final : Copy {
   std::vector<std::string> groups = {};         // that follow it, as regular expressions; none: no group does
   Chained chained = Chained::automatic;
   Batches batches = Batches::join;
-  std::chrono::milliseconds linger{20};  // between two fetches from a broker, once the merge has caught up
   AlterTopics alter_topics = AlterTopics::created;
   std::string origin_header = {};            // the name of a header that records get; empty: none
   std::optional<std::uint32_t> region = {};  // as a source's
@@ -38,7 +37,6 @@ struct Merge final : Copy {
   std::string source_id = {};  // replaces the source's cluster id in all that a merge stores; empty: nothing does
 
   EarlierCopies earlier_copies = EarlierCopies::ask;
-  std::set<std::string> accepted = {};  // the codes of findings that do not stop it
   // What else the file names. Those are different sources, so their equal records are no copies.
   std::vector<std::string> other_merges = {}, other_source_ids = {};
 

@@ -18,13 +18,14 @@ inline constexpr std::chrono::milliseconds unbounded_hold = std::chrono::years(1
 
 // A copy with the same records at the same offsets.
 struct Mirror final : Copy {
-  std::vector<std::string> groups;            // whose offsets go along, as regular expressions; none: no group's
+  std::vector<std::string> groups = {".*"};   // whose offsets go along, as regular expressions; none: no group's
+  bool has_default_groups = false;            // nobody has named them, so a command takes those of the topic's mirror
   std::string topic_prefix;                   // of the names at the destination
   std::optional<bool> follow_log_start = {};  // unset: on, except for adopted copies
   std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
   Seeding seeding = Seeding::automatic;
   Backfill backfill = Backfill::automatic;
-  std::chrono::milliseconds offset_hold = std::chrono::minutes(20);  // see CopyBarrier. Zero: `off`
+  std::chrono::milliseconds offset_hold = unbounded_hold;  // see CopyBarrier. Zero: `off`
   bool copies_only_records = false;  // set by a command, which syncs group offsets and log starts itself
   bool acls = false;                 // whether the ACLs of the selected topics and groups are synced
   bool quotas = false;               // whether client quotas are synced

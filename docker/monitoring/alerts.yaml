@@ -459,10 +459,10 @@ groups:
             {{ $labels.topic }}-{{ $labels.partition }} has held back group offsets for {{ $value | humanizeDuration }}.
           description: >-
             Group offsets have waited over five minutes for a partition, so groups would read that much again after a
-            failover. Once `hold_offsets` has passed, the offsets overtake the partition.
+            failover. If `hold_offsets` is a duration, the offsets then overtake the partition.
 
-            Run `mirrorpid status`, which says why the partition is not copied. The cause is usually an open transaction
-            or a backlog.
+            Run `mirrorpid status`, which says why the partition is not copied. The cause is usually an open transaction,
+            a backlog or a stopped partition.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidoffsetsheld
       - alert: MirrorpidPartitionsStopped
         expr: sum by (job, instance, mirror) (mirrorpid_mirror_partitions{state="stopped"}) > 0

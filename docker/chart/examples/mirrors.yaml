@@ -5,7 +5,6 @@ config:
     - name: asia
       source: {bootstrap_servers: ["kafka.asia.example:9092"]}
       topics: [orders, 'payments\..*']
-      groups: ['.*']
 secrets: {env: [mirrorpid]}
 resources:
   requests: {cpu: 250m, memory: 128Mi}

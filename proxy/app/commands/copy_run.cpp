@@ -71,11 +71,6 @@ class Display {
     if (std::exchange(is_retired_, status.is_retired) != status.is_retired && is_retired_) {
       if (is_terminal_) log::show_below("");
       log::info("all topics are promoted: nothing is left to copy, and this mirror can be stopped");
-      log::warn(
-          "if that was a failover test, the destination is no standby until you discard the test. The destination may "
-          "have the last copy of some records. Only if nobody needs them, delete the topics and the test's groups "
-          "there, run `mirrorpid promote --cancel`, and keep this mirror running. See \"Failover tests\" in the "
-          "manual");
     }
     if (is_retired_) return;
     const auto now = std::chrono::system_clock::now();

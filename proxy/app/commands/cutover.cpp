@@ -15,9 +15,20 @@ struct CutoverClients {
   CutoverClients(EventLoop& loop, cutover::Run& run, const CutoverCommand& command)
       : source(loop, command.mirror.source, "source"),
         destination(loop, command.destination, "destination"),
-        context{run, command.mirror, source, destination, std::bind_front(start_mirror, command.destination)} {}
+        context{run,
+                command.mirror,
+                source,
+                destination,
+                std::bind_front(start_mirror, command.destination),
+                [this, &loop](const config::HostPort& server) -> kafka::Client& {
+                  auto& cluster = recorded_clusters.emplace_back();
+                  cluster.bootstrap_servers = {server};
+                  return recorded_sources.emplace_back(loop, cluster, "source");
+                }} {}
 
   kafka::WireClient source, destination;
+  std::list<config::Cluster> recorded_clusters;
+  std::list<kafka::WireClient> recorded_sources;
   cutover::Context context;
 };
 
@@ -65,6 +76,10 @@ int failover(CutoverCommand command) {
 
 int release(CutoverCommand command) {
   return run_command("release", command, cutover::make_release);
+}
+
+int discard_release(CutoverCommand command) {
+  return run_command("release", command, cutover::make_discard);
 }
 
 int reverse(CutoverCommand command) {

@@ -150,8 +150,6 @@ int dry_run(const MirrorCommand& command) {
     if (estimates) print_text(report.selection.topics, estimates->topics, estimates->total);
   }
   print_findings(found);
-  if (command.mirror.groups.empty() && command.format == Format::text)
-    complain("note: no consumer group offsets are synced; select groups with --groups");
   if (command.format == Format::text) print_hint(found);
   return found.exit_code();
 }

@@ -79,6 +79,7 @@ int promote(CutoverCommand command);
 // For these two, the source may have no bootstrap servers.
 int failover(CutoverCommand command);
 int release(CutoverCommand command);
+int discard_release(CutoverCommand command);
 // The command's source is the promoted cluster.
 int reverse(CutoverCommand command);
 

@@ -54,6 +54,8 @@ class Broker {
   // Not ordered with any other write.
   virtual Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
                                          SendGuard guard) = 0;
+  // Whether a Produce request with acks=0 that the broker refuses ends its connection, which a gateway can prevent.
+  virtual Async<bool> closes_after_refusal(const std::string& topic, Leader leader) = 0;
   virtual Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) = 0;
 
   // ---- Topics

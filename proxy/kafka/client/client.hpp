@@ -87,6 +87,7 @@ class Client {
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
   Async<> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write, SendGuard guard);
+  Async<bool> closes_after_refusal(const std::string& topic, Leader leader);  // see Broker
   Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard);
 
   // ---- Logs: with retries, at the current leader

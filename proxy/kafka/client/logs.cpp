@@ -86,6 +86,11 @@ Async<> Client::write_pipelined(const TopicPartition& partition, Leader leader, 
   });
 }
 
+Async<bool> Client::closes_after_refusal(const std::string& topic, Leader leader) {
+  return cluster_.request<bool>(leader.node, {"Produce", "Write", topic},
+                                [&](Broker& to) { return to.closes_after_refusal(topic, leader); });
+}
+
 Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard) {
   // Brokers take -1 for the high watermark, so an unknown offset would delete everything.
   if (before < 0) throw std::invalid_argument("DeleteRecords with a negative offset");

@@ -24,7 +24,7 @@ std::vector<Option> with_commit_options(std::vector<Option> own) {
                          {"--exclude", "PATTERN,...", "Topics to leave out"},
                          {"--instance-group", "NAME", "The --group that was given to `merge`"}});
   std::ranges::copy_if(merge_selection_options(), std::back_inserter(own),
-                       [](const Option& one) { return one.names != "--merge" && one.names != "--accept"; });
+                       [](const Option& one) { return one.names != "--merge"; });
   own.push_back(log_level_option());
   own.push_back(format_option());
   return own;

@@ -22,10 +22,9 @@ std::vector<Option> merge_options() {
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
       {"--batches", "keep|join", "Keep each producer's batches and mapped ID, which is slower (default: join)"},
-      {"--linger", "DURATION", "Once caught up, fetch from a broker at most this often (0 to 1s; default: 20ms)"},
       {"--origin-header", "NAME", "Add this header, with the source's ID, to each record that lacks it"},
       {"--pipelining", "on|off", "Send batches in runs with acks=0, which can duplicate records (default: off)"},
-      {"--accept", "CODE,...", "Go on despite the findings with these codes"},
+      accept_option(),
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--group,--instance-group", "NAME",
        "The instances' own consumer group at the source, for one --into only (default: named after the destination and "

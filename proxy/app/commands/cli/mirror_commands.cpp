@@ -20,7 +20,8 @@ Options options_with(std::initializer_list<Options> parts) {
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--prefix", "TEXT", "Prefix of the topic names at the destination"},
       {"--groups", "PATTERN,...",
-       "Consumer groups whose offsets are included (default: none; status and the cutover commands use the mirror's)"},
+       "Consumer groups whose offsets are included, or '[]' for none (default: all; other commands use the mirror's)"},
+      accept_option(),
       {"--group,--instance-group", "NAME",
        "The instances' own consumer group at the source (default: named after the destination). An application's group "
        "would lose its partitions and offsets"}};
@@ -52,7 +53,7 @@ Options mirror_options() {
        "Pass the source's deletions on this much later (default: as last given, or 0)"},
       {"--hold-offsets", "DURATION|on|off",
        "How long group offsets wait for all earlier records, so that a failover skips no input; on: without a limit "
-       "(default: 20m)"},
+       "(default: on)"},
       {"--seeding", "auto|always|never",
        "Fill the holes of new compacted topics with padding instead of markers (default: auto)"},
       {"--backfill", "auto|always|never", "Copy a history with holes to one replica first (default: auto)"},
@@ -122,9 +123,10 @@ int run_failover(const Arguments& arguments) {
 }
 
 int run_release(const Arguments& arguments) {
-  auto command = read_cutover(arguments, SourceServers::optional);
+  const bool discards = arguments.has("--discard");
+  auto command = read_cutover(arguments, discards ? SourceServers::required : SourceServers::optional);
   if (command.switch_file) throw UsageError("this file has `switch`, which needs its copies: use --to instead");
-  return release(std::move(command));
+  return discards ? discard_release(std::move(command)) : release(std::move(command));
 }
 
 int run_reverse(const Arguments& arguments) {
@@ -149,7 +151,7 @@ std::vector<Command> mirror_commands() {
        .usages = {direct},
        .options = options_with({sync_options(), copy_options(), mirror_options()}),
        .operands = Operands::topics,
-       .examples = {"mirror --from a:9092 --to b:9092 --groups '.*' orders 'payments-.*'",
+       .examples = {"mirror --from a:9092 --to b:9092 orders 'payments-.*'",
                     "mirror --from a:9092 --to b:9092 --dry-run '.*'"},
        .run = run_mirror,
        .instead_of_config = "`mirrorpid serve --config FILE` runs the mirrors of a file, and `mirrorpid check --config "
@@ -160,7 +162,7 @@ std::vector<Command> mirror_commands() {
        .usages = {direct, from_file},
        .options = options_with({file_options(), merge_selection_options()}),
        .operands = Operands::topics,
-       .examples = {"verify --from a:9092 --to b:9092 --groups billing orders",
+       .examples = {"verify --from a:9092 --to b:9092 orders",
                     "verify --from eu:9092 --source-id eu --to hub:9092 orders --into all"},
        .run = std::bind_front(run_verdict, verdict::Question::verify)},
       {.name = "status",
@@ -169,7 +171,7 @@ std::vector<Command> mirror_commands() {
        .usages = {direct, from_file},
        .options = options_with({sync_options(), file_options(), merge_selection_options()}),
        .operands = Operands::topics,
-       .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml",
+       .examples = {"status --from a:9092 --to b:9092 orders", "status --config mirrorpid.yaml",
                     "status --from eu:9092 --source-id eu --to hub:9092 --merged orders"},
        .run = std::bind_front(run_verdict, verdict::Question::status)},
       {.name = "promote",
@@ -183,7 +185,7 @@ std::vector<Command> mirror_commands() {
             {"--no-fence", "",
              "Do not alter the source. Stop its producers first, because their later records are not copied"}}),
        .operands = Operands::topics,
-       .examples = {"promote --from a:9092 --to b:9092 --groups '.*' orders"},
+       .examples = {"promote --from a:9092 --to b:9092 orders"},
        .run = run_promote},
       {.name = "failover",
        .summary = "Emergency: the source is lost; make the copies writable as they are",
@@ -205,12 +207,13 @@ std::vector<Command> mirror_commands() {
        .examples = {"reverse --from b:9092 --to a:9092 orders"},
        .run = run_reverse},
       {.name = "release",
-       .summary = "Make copies ordinary topics, as for staging; the source is not changed",
+       .summary = "Make copies ordinary topics, as for a test; the source is not changed",
        .task = Task::move,
        .usages = {"--to HOST:PORT [OPTIONS] TOPIC...", from_file},
-       .options = cutover_options({}),
+       .options = cutover_options(
+           {{"--discard", "", "Delete the released topics, so that the mirror copies them again. Needs the source"}}),
        .operands = Operands::topics,
-       .examples = {"release --to staging:9092 orders"},
+       .examples = {"release --to b:9092 orders", "release --from a:9092 --to b:9092 --discard orders"},
        .run = run_release},
   };
 }

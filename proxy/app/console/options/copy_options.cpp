@@ -56,10 +56,20 @@ void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, 
   read_exclusions(arguments, copy);
 }
 
+Option accept_option() {
+  return {"--accept", "CODE,...", "Go on despite the findings with these codes"};
+}
+
+void read_accepted_codes(const Arguments& arguments, config::Copy& copy, config::ParseCodes parse) {
+  for (const auto& value : arguments.values("--accept"))
+    for (auto& code : Arguments::parsed("--accept", value, parse)) copy.accepted.insert(std::move(code));
+}
+
 std::vector<Option> copy_options() {
   return {{"--once", "", "Exit when the records that exist now are copied"},
           {"--rate", "SIZE", "Maximum bytes per second, such as 200MiB"},
           {"--memory", "SIZE", "Memory for records (default: 64MiB)"},
+          {"--linger", "DURATION", "Once caught up, fetch from a broker at most this often (0 to 1s; default: 35ms)"},
           {"--session-timeout", "DURATION", "Time until another instance takes over from a failed one (default: 10s)"},
           {"--replication-factor", "N",
            "Replicas of new copies (default: as at the source, or the destination's default if higher)"}};
@@ -69,6 +79,7 @@ void read_copy_options(const Arguments& arguments, CopyCommand& command, config:
   command.is_once = arguments.has("--once");
   arguments.read("--start", copy.start, config::parse_start);
   arguments.read("--pipelining", copy.pipelining, config::parse_pipelining);
+  arguments.read("--linger", copy.linger, config::parse_linger);
   arguments.read("--rate", copy.rate_max, config::parse_rate);
   arguments.read("--memory", copy.memory_max, config::parse_memory);
   arguments.read("--session-timeout", copy.session_timeout, config::parse_session_timeout);

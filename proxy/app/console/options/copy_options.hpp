@@ -1,4 +1,5 @@
 #pragma once
+#include "config/accepted.hpp"
 #include "proxy/app/console/options/syntax.hpp"
 
 // The options that the commands about mirrors and merges share. The readers throw UsageError.
@@ -15,6 +16,9 @@ void read_exclusions(const Arguments& arguments, config::Copy& copy);
 // --from, --to and their client files, --group, TOPIC and --exclude.
 void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, config::Copy& copy,
                               SourceServers source = SourceServers::required);
+
+Option accept_option();
+void read_accepted_codes(const Arguments& arguments, config::Copy& copy, config::ParseCodes parse);
 
 // Those of `mirror` and `merge`, which copy.
 std::vector<Option> copy_options();

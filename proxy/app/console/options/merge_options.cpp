@@ -18,7 +18,6 @@ constexpr std::array settings_of_merges{"--into",
                                         "--source-id",
                                         "--earlier-copies",
                                         "--alter-topics",
-                                        "--accept",
                                         "--source-registry",
                                         "--destination-registry",
                                         "--translate-schemas",
@@ -57,15 +56,10 @@ MergeCommand merge_of_flags(const Arguments& arguments) {
   arguments.read("--alter-topics", merge.alter_topics, config::parse_alter_topics);
   arguments.read("--source-id", merge.source_id, config::parse_source_id);
   arguments.read("--batches", merge.batches, config::parse_batches);
-  arguments.read("--linger", merge.linger, config::parse_linger);
   arguments.read("--origin-header", merge.origin_header, config::parse_header_name);
   arguments.read("--earlier-copies", merge.earlier_copies, config::parse_earlier_copies);
   if (const auto conflict = start_conflict(merge); !conflict.empty()) throw UsageError("--earlier-copies " + conflict);
-  for (const auto& value : arguments.values("--accept")) {
-    const auto codes = config::parse_accepted_codes(value);
-    if (!codes.value) throw UsageError(fmt::format("--accept '{}' {}", value, codes.problem));
-    merge.accepted.insert(codes.value->begin(), codes.value->end());
-  }
+  read_accepted_codes(arguments, merge, config::parse_merge_codes);
   read_schema_options(arguments, command);
   return command;
 }
@@ -105,9 +99,7 @@ std::vector<Option> merge_selection_options() {
       {"--source-id", "ID", "As given to `merge`"},
       {"--earlier-copies", "ask|continue|none", "As given to `merge`"},
       {"--alter-topics", "created|all", "As given to `merge`"},
-      {"--accept", "CODE,...", "As given to `merge`"},
       {"--batches", "keep|join", "As given to `merge`"},
-      {"--linger", "DURATION", "As given to `merge`"},
       {"--origin-header", "NAME", "As given to `merge`"}};
   for (const auto& option : schema_options()) all.push_back({option.names, option.value, "As given to `merge`"});
   all.push_back({"--pipelining", "on|off", unused});
@@ -120,12 +112,13 @@ std::vector<Option> merge_selection_options() {
 bool names_merges(const Arguments& arguments) {
   const auto has = [&](const char* name) { return arguments.has(name); };
   return std::ranges::any_of(settings_of_merges, has) ||
-         std::ranges::any_of(std::array{"--merge", "--merged", "--batches", "--linger", "--origin-header"}, has);
+         std::ranges::any_of(std::array{"--merge", "--merged", "--batches", "--origin-header"}, has);
 }
 
 std::string verify_command_for(const Arguments& arguments) {
   const auto looks_like_option = [](const std::string& word) { return word.starts_with('-'); };
-  std::vector names{"--from", "--source-config", "--to", "--destination-config", "--instance-group", "--exclude"};
+  std::vector names{"--from",           "--source-config", "--to",    "--destination-config",
+                    "--instance-group", "--exclude",       "--accept"};
   std::ranges::copy(settings_of_merges, std::back_inserter(names));
   std::string command = "mirrorpid verify";
   for (const auto* name : names)

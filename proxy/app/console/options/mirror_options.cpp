@@ -66,9 +66,17 @@ MirrorCommand read_mirror_options(const Arguments& arguments, const std::optiona
   } else {
     if (arguments.has("--mirror")) throw UsageError("--mirror names a mirror in a file: add --config FILE");
     read_clusters_and_topics(arguments, command, mirror, source);
+    mirror.has_default_groups = true;
     arguments.read("--prefix", mirror.topic_prefix, config::parse_topic_part);
   }
-  if (arguments.has("--groups")) mirror.groups = read_patterns("--groups", arguments.values("--groups"));
+  if (arguments.has("--groups")) {
+    // As in a file. An empty value stays an error, because an unset shell variable would turn the sync off.
+    const auto values = arguments.values("--groups");
+    mirror.groups =
+        values == std::vector<std::string>{"[]"} ? std::vector<std::string>() : read_patterns("--groups", values);
+    mirror.has_default_groups = false;
+  }
+  read_accepted_codes(arguments, mirror, config::parse_mirror_codes);
   arguments.read("--rate", mirror.rate_max, config::parse_rate);
   mirror.acls = mirror.acls || arguments.has("--acls");
   mirror.quotas = mirror.quotas || arguments.has("--quotas");

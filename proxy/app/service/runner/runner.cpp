@@ -38,7 +38,10 @@ class Runner::Run {
         source_(loop_, config_.source, "source",
                 {.memory_max = config_.memory_max,
                  .rate_max = config_.rate_max,
-                 .linger = job_.linger(),
+                 .linger =
+                     [this] {
+                       return instance_ && instance_->is_draining() ? std::chrono::milliseconds() : config_.linger;
+                     },
                  .shared = {account_.get(), job_.copies_of_a_record()}}),
         destination_(
             loop_, runner.destination_, "destination",

@@ -28,6 +28,9 @@ class Instance {
   // Whether finish() still writes for the partitions, so that a rebalance has to wait for it.
   virtual bool finishes_as_owner() const = 0;
 
+  // Whether applications are waiting for its last records, so that it must not linger.
+  virtual bool is_draining() const { return false; }
+
   // `membership_error` is the group's last error.
   virtual MirrorStatus status(const std::string& membership_error) const = 0;
 

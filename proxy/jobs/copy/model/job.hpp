@@ -34,8 +34,6 @@ class Job {
   virtual kafka::Target target() const { return kafka::Target::brokers; }
   // How many bytes of the process's RecordBudget a byte from the source can come to need. 0: the job has no part in it.
   virtual std::size_t copies_of_a_record() const { return 0; }
-  // See kafka::TransportOptions.
-  virtual std::chrono::milliseconds linger() const { return {}; }
 
   // The `cluster_id` that such a listener must have. The reference follows the metadata.
   virtual const std::string& source_id(const kafka::Metadata& source) const { return source.cluster_id; }

@@ -61,6 +61,7 @@ struct PartitionStatus : Copied {
   std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
   Bottleneck waiting_for = Bottleneck::none;
   bool is_stuck = false;  // it waits for a change that will not come soon
+  bool is_held = false;   // it has Kafka Connect's offsets, and waits for the mirror's other topics
   std::optional<HoleRates> holes = {};
   bool has_open_transaction = false;  // at the source, as last fetched
   std::int64_t stable_at = 0;         // when the last stable offset last advanced from the copy's end
@@ -97,6 +98,7 @@ struct TopicStatus {
   bool has_record = true;
   bool is_incomplete = false;  // a partition of this instance lacks records from before its copy began
   bool is_released = false;
+  bool may_lack_tombstones = false;
 };
 
 // A topic of a merge that needs attention.
@@ -173,7 +175,11 @@ struct MirrorStatus {
   std::vector<FollowingGroup> following_groups;
   std::vector<OffsetHold> offset_holds;
   std::set<std::string> overtaken_topics;
-  std::set<std::string> lacking_topics;  // the others for which the standby's topic list fails a failover
+  std::set<std::string> lacking_topics;     // the others for which the standby's topic list fails a failover
+  std::set<std::string> deselected_topics;  // whose copies are neither excluded, released nor deleted
+  std::set<std::string> inherited_groups;   // that have no offset at the source, which is a copy too
+  std::set<std::string> accepted;           // the codes of findings
+  bool has_hidden_groups = false;           // see TopicRecord
   bool is_list_outdated = false;
   bool has_foreign_member = false;        // in the instances' group
   std::set<std::string> stuck_backfills;  // by the names of the copies

@@ -76,6 +76,9 @@ struct TopicSettings {
   std::set<std::int32_t> backfilled = {};          // the partitions that have one replica for a backfill
   std::vector<std::int64_t> upstream_starts = {};  // see TopicRecord
   bool has_other_records = false;                  // at the last check, in a topic that never was a copy
+  bool existed_before = false;                     // see TopicRecord
+  std::int64_t complete_at = 0;                    // a time at which the copy lacked no tombstone; 0: none is known
+  bool may_have_connector_offsets = false;  // of Kafka Connect, which must not arrive before the connectors' output
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
   // Where the copy is to begin while its source begins at `source_start`.
@@ -133,6 +136,12 @@ struct ReplicationContext {
   std::function<Async<>()> before_emptying = {};
   // Whether the application that owns a source partition has processed it up to an offset. May be empty.
   std::function<Async<bool>(TopicPartition, std::int64_t)> was_processed = {};
+  // Ends when the records that the source has now in the other topics have arrived. May be empty.
+  std::function<Async<>()> before_connector_offsets = {};
+  // Records that the copy of this source topic may lack tombstones. May be empty.
+  std::function<Async<>(const std::string&)> before_missing_tombstones = {};
+  // Whether the path to the leader of this source topic's copy is safe for pipelining. May be empty.
+  std::function<Async<bool>(const std::string&, kafka::Leader)> allows_pipelining = {};
   // Limits the padding records in flight, and with that their memory and their share of the brokers.
   mutable Semaphore padding{scheduler, 2'000'000};
 };

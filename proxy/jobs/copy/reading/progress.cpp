@@ -29,7 +29,8 @@ void PartitionProgress::recovered(std::int64_t position, const Tail& tail) {
     warn("the destination lost records, which are copied again", status_.position - position);
   if (status_.position < 0 || position < status_.position) {
     const bool has_records = position > link_.settings->initial_offset(link_.name.partition);
-    tombstones_complete_at_ = has_records ? tail.timestamp : link_.context.scheduler.timestamp();
+    tombstones_complete_at_ =
+        has_records ? std::max(tail.timestamp, link_.settings->complete_at) : link_.context.scheduler.timestamp();
     has_record_timestamp_ = tail.timestamp > 0;
     if (has_record_timestamp_) status_.reached_timestamp = tail.timestamp;
     expired_to_ = 0;
@@ -130,10 +131,13 @@ void PartitionProgress::source_deleted_up_to(std::int64_t source_start) {
   warn("the source deleted records before they were copied", source_start - from);
 }
 
+bool PartitionProgress::is_too_late_for_tombstones() const {
+  return link_.settings->is_source_compacted && tombstones_complete_at_ &&
+         link_.context.scheduler.timestamp() - *tombstones_complete_at_ > link_.settings->delete_retention_ms;
+}
+
 bool PartitionProgress::met_compaction_gap(std::string_view remedy) {
-  if (!link_.settings->is_source_compacted || !tombstones_complete_at_) return false;
-  if (link_.context.scheduler.timestamp() - *tombstones_complete_at_ <= link_.settings->delete_retention_ms)
-    return false;
+  if (!is_too_late_for_tombstones()) return false;
   tombstones_complete_at_.reset();
   warn(
       "the copy was behind for longer than delete.retention.ms, so the source may have removed tombstones and deleted "

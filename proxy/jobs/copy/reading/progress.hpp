@@ -33,6 +33,9 @@ class PartitionProgress {
   void application_purged_up_to(std::int64_t source_start) { expired_to_ = std::max(expired_to_, source_start); }
   // The next deletion at the source removes padding and loses no records.
   void expect_padding_deletion() { is_padding_next_ = true; }
+  // Whether a gap that compaction has left could have had a tombstone that concerns the copy.
+  bool is_too_late_for_tombstones() const;
+  void set_held(bool is_held) { status_.is_held = is_held; }
   // `remedy` ends the warning that tombstones may have been missed.
   // Returns whether it has warned.
   bool met_compaction_gap(std::string_view remedy);

@@ -249,8 +249,10 @@ InternalTopic report_topic(kafka::Client& client) {
 InternalTopic journal_topic(kafka::Client& client) {
   return {client,
           "__mirrorpid_group_offsets",
-          {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(retention.count())}},
-          "a group that is reset at the source while no mirror runs is not reset at the destination"};
+          {{"cleanup.policy", "compact,delete"},
+           {"retention.ms", std::to_string(retention.count())},
+           {"segment.bytes", std::to_string(1 << 20)}},
+          "the mirror and `failover` cannot tell its commits from those that groups make at the destination"};
 }
 
 InternalTopic ledger_topic(kafka::Client& client) {

@@ -34,7 +34,10 @@ TopicRecord::MirrorOptions read_options(const boost::json::value& json) {
           .name = optional_field(json, "name"),
           .source = optional_field<Strings>(json, "source"),
           .holds_offsets = optional_field<bool>(json, "hold_offsets"),
-          .starts_latest = optional_field<bool>(json, "starts_latest")};
+          .starts_latest = optional_field<bool>(json, "starts_latest"),
+          .skips_groups = optional_field<bool>(json, "skips_groups"),
+          .has_hidden_groups = optional_field<bool>(json, "hidden_groups"),
+          .accepts_open_copy = optional_field<bool>(json, "open_copy")};
 }
 
 boost::json::object to_json(const TopicRecord::Replicas& replicas) {
@@ -73,6 +76,10 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "upstream") record.upstream = read_upstream(value);
     if (key == "upstream_starts") record.upstream_starts = value_to<OffsetList>(value);
     if (key == "first_ends") record.first_ends = value_to<OffsetList>(value);
+    if (key == "upstream_ends") record.upstream_ends = value_to<OffsetList>(value);
+    if (key == "began_at") record.began_at = value.as_int64();
+    if (key == "existed_before") record.existed_before = value.as_bool();
+    if (key == "missed_tombstones") record.may_lack_tombstones = value.as_bool();
     if (key == "source_steps") record.source_steps = steps_from_json(value);
     if (key == "ancestors") record.ancestors = read_upstream(value);
     if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
@@ -106,6 +113,8 @@ void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
   for (const auto& pattern : other.groups)
     if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
   if (!other.groups.empty()) holds_offsets = other.holds_offsets;
+  skips_groups = groups.empty() && (skips_groups || other.skips_groups);
+  accepts_open_copy = accepts_open_copy || other.accepts_open_copy;
   starts_latest = starts_latest || other.starts_latest;
   acls = acls || other.acls;
   quotas = quotas || other.quotas;
@@ -161,6 +170,13 @@ std::string serialize(const TopicRecord& record) {
   };
   if (mirror.holds_offsets) json["mirror"].as_object()["hold_offsets"] = true;
   if (mirror.starts_latest) json["mirror"].as_object()["starts_latest"] = true;
+  if (mirror.skips_groups) json["mirror"].as_object()["skips_groups"] = true;
+  if (mirror.has_hidden_groups) json["mirror"].as_object()["hidden_groups"] = true;
+  if (mirror.accepts_open_copy) json["mirror"].as_object()["open_copy"] = true;
+  if (!record.upstream_ends.empty()) json["upstream_ends"] = value_from(record.upstream_ends);
+  if (record.began_at > 0) json["began_at"] = record.began_at;
+  if (record.existed_before) json["existed_before"] = true;
+  if (record.may_lack_tombstones) json["missed_tombstones"] = true;
   if (!record.upstream_starts.empty()) json["upstream_starts"] = value_from(record.upstream_starts);
   if (!record.first_ends.empty()) json["first_ends"] = value_from(record.first_ends);
   if (!record.source_steps.empty()) json["source_steps"] = steps_to_json(record.source_steps);

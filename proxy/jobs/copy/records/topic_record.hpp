@@ -66,6 +66,9 @@ struct TopicRecord {
     std::vector<std::string> source = {};  // its bootstrap servers
     bool holds_offsets = false;
     bool starts_latest = false;
+    bool skips_groups = false;       // `groups: []`. Releases up to 0.10 also had no `groups` by default
+    bool has_hidden_groups = false;  // it has the default `groups`, and may not describe all groups at the source
+    bool accepts_open_copy = false;
 
     // Takes the group and the source of `other`, and syncs what either does.
     void add(const MirrorOptions& other);
@@ -113,8 +116,12 @@ struct TopicRecord {
 
   CopySteps source_steps = {};  // by which records reach the source
   std::vector<std::int64_t> upstream_starts =
-      {};                                     // the latest `start_offsets` of the copies before this one in a chain
-  std::vector<std::int64_t> first_ends = {};  // the source's high watermarks when the copy began
+      {};                                        // the latest `start_offsets` of the copies before this one in a chain
+  std::vector<std::int64_t> first_ends = {};     // the source's high watermarks when the copy began
+  std::vector<std::int64_t> upstream_ends = {};  // the latest `first_ends` of the copies before this one in a chain
+  std::int64_t began_at = 0;                     // when the copy was empty; 0: unknown
+  bool existed_before = false;       // no mirror has created the topic, so it may have consumers that nobody sees
+  bool may_lack_tombstones = false;  // until `verify` passes
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

@@ -18,7 +18,6 @@ class MergeJob final : public Job {
   const char* activity() const override { return "merging"; }
   kafka::Target target() const override;
   std::size_t copies_of_a_record() const override;
-  std::chrono::milliseconds linger() const override { return config_.linger; }
   const std::string& source_id(const kafka::Metadata& source) const override { return source_id_of(config_, source); }
   Async<> connect(kafka::Client& source, kafka::Client& destination) override;
   Async<> prepare(kafka::Client& source, kafka::Client& destination) override;

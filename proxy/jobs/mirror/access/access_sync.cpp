@@ -53,6 +53,26 @@ Async<> AccessSync::sync_now() {
   }
 }
 
+Async<> AccessSync::sync_new_copy(mapping::TopicId copy) {
+  std::string refusal;
+  try {
+    co_await sync_for_new_copies_();
+  } catch (const BlockedError& error) {
+    refusal = error.what();
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    refusal = error.what();
+  }
+  if (has_synced(copy)) co_return;
+  if (refusal.empty()) throw RetriableError("its ACLs are not synced yet");
+  throw FatalError("its ACLs must come before its records, but cannot be synced: " + refusal);
+}
+
+Async<kafka::Nothing> AccessSync::sync_for_new_copies() {
+  co_await attempt(&AccessSync::sync_acls, Freshness::refreshed);
+  co_return kafka::Nothing();
+}
+
 Async<> AccessSync::round(Freshness freshness) {
   const auto start = [&](const char* name, Sync sync) {
     tasks_.start(name, [&] {
@@ -122,6 +142,8 @@ Async<> AccessSync::sync_acls() {
     return plan;
   });
   const auto plan = co_await writing;
+  synced_copies_.clear();
+  for (const auto& entry : input.topics) synced_copies_.insert(entry.second.id);
   remarks.insert(plan.withheld.begin(), plan.withheld.end());
   warn_once(acl_remarks_, std::move(remarks));
   const auto removed = plan.revoke.size() + plan.lift.size();

@@ -18,12 +18,17 @@ class AccessSync {
   // Syncs once, with retries, and waits until the brokers have the changes. A failure is reported by problem().
   Async<> sync_now();
   Problem problem() const { return tasks_.problem(); }
+  // Whether this instance has given a copy its ACLs.
+  bool has_synced(mapping::TopicId copy) const { return synced_copies_.contains(copy); }
+  // Does that now. Throws FatalError if a cluster refuses it.
+  Async<> sync_new_copy(mapping::TopicId copy);
 
  private:
   using Sync = Async<> (AccessSync::*)();
 
   Async<> round(kafka::Freshness freshness);
   Async<> attempt(Sync sync, kafka::Freshness freshness);
+  Async<kafka::Nothing> sync_for_new_copies();
   Async<> sync_acls();
   Async<> sync_quotas();
   void warn_once(std::set<std::string>& previous, std::set<std::string> remarks);
@@ -32,6 +37,8 @@ class AccessSync {
   std::unique_ptr<LedgerTopic> ledger_;
   Semaphore ledger_lock_;
   std::set<std::string> acl_remarks_, quota_remarks_;
+  std::set<mapping::TopicId> synced_copies_;
+  Coalesced<kafka::Nothing> sync_for_new_copies_{clusters_.scheduler, [this] { return sync_for_new_copies(); }};
   ItemTasks tasks_;
 };
 

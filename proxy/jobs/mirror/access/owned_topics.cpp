@@ -1,6 +1,7 @@
 #include "proxy/jobs/mirror/access/owned_topics.hpp"
 
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
+#include "proxy/jobs/mirror/lifecycle/groups.hpp"
 
 namespace proxy {
 namespace {
@@ -63,7 +64,7 @@ OwnedTopics owned_topics(const MirrorClusters& clusters) {
         (!is_claimed && !is_listed(clusters.destination, name, record->destination_topic_id)))
       continue;
     auto groups = record->mirror.groups;
-    groups.insert(groups.end(), config.groups.begin(), config.groups.end());
+    std::ranges::copy(groups_for(config, record->mirror), std::back_inserter(groups));
     topics[name] = {source_name, record->destination_topic_id, std::move(groups), was_source(*record),
                     record->source_topic_id};
   }

@@ -2,7 +2,9 @@
 #include "proxy/jobs/copy/model/transaction_age.hpp"
 #include "proxy/jobs/copy/topics/adjustments.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
+#include "proxy/jobs/mirror/access/exposure.hpp"
 #include "proxy/jobs/mirror/assessment/divergence.hpp"
+#include "proxy/jobs/mirror/assessment/journal_comparison.hpp"
 #include "proxy/jobs/mirror/assessment/kinds.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
@@ -100,7 +102,8 @@ struct TopicFacts {
   std::string config_refusal = {};  // of the settings that the command would give the copy
   std::vector<ConfigAdjustment> adjustments = {};
   FenceFacts fence = {};
-  bool is_growing = false;  // reverse: the destination's log
+  std::string takeover_obstacle = {};  // for an empty topic that no mirror has created
+  bool is_growing = false;             // reverse: the destination's log
 
   bool has_divergence() const {
     return std::ranges::any_of(partitions, [](const PartitionFacts& one) { return !one.divergence.empty(); });
@@ -151,7 +154,11 @@ struct Facts {
   // The selected topics, and all that their mirrors select, because their groups can write to any of these.
   TopicList list = {};
   std::set<std::pair<std::string, TopicPartition>> commits_past_end = {};  // status: groups and source partitions
-  OffsetsByGroup rewinds = {};                         // failover: where groups that have overtaken a topic are safe
+  OffsetsByGroup rewinds = {};            // failover: where groups that have overtaken a topic are safe
+  std::set<std::string> deselected = {};  // see deselected_copies()
+  JournalComparison journal = {};         // without a source
+  bool has_hidden_groups = false;         // for this command's principal, where no mirror has said so
+  ReadAccesses read_accesses = {};
   std::set<std::string> deleted_since_promotion = {};  // reverse: only the former source still has these topics
 
   std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }

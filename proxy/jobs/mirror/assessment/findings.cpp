@@ -12,8 +12,9 @@ void Collector::add(const Kind& kind, const std::string& subject, const std::str
   const auto effect = kind.effect_on(purpose_);
   if (effect == none) return;
   const auto [position, is_new] = positions_.try_emplace({&kind, message, remedy}, all_.size());
-  const auto severity = effect >= fail ? Severity::problem : Severity::warning;
-  if (is_new) all_.push_back({&kind, severity, {}, message, remedy, effect == skip || effect == fail});
+  const bool is_accepted = accepted_.contains(kind.code) && std::ranges::count(kinds::acceptable, &kind) > 0;
+  const auto severity = effect >= fail && !is_accepted ? Severity::problem : Severity::warning;
+  if (is_new) all_.push_back({&kind, severity, {}, message, remedy, effect == skip || effect == fail, is_accepted});
   if (!subject.empty()) all_[position->second].subjects.insert(subject);
 }
 

@@ -10,13 +10,14 @@ bool is_about_skipped_input(const Finding& finding);
 // only in their subject are merged.
 class Collector {
  public:
-  explicit Collector(Purpose purpose) : purpose_(purpose) {}
+  Collector(Purpose purpose, std::set<std::string> accepted) : purpose_(purpose), accepted_(std::move(accepted)) {}
 
   void add(const Kind& kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
   Findings findings() const { return Findings(all_); }
 
  private:
   Purpose purpose_;
+  std::set<std::string> accepted_;
   std::vector<Finding> all_;
   std::map<std::tuple<const Kind*, std::string, std::string>, std::size_t> positions_;
 };
@@ -30,12 +31,16 @@ inline constexpr const char* outgrown_reason =
 // The parts of assess().
 void assess_topics(const Facts& facts, Collector& findings);
 void assess_history(const Facts& facts, Collector& findings);
+void assess_groups(const Facts& facts, Collector& findings);
 void assess_list(const Facts& facts, Collector& findings);
 // Call it last: it finds what only the list has against a standby that was measured to be Ready.
 void assess_list_age(const Facts& facts, Collector& findings);
 
 // Whether a running mirror may remove these problems within seconds, as when it has yet to notice a new topic.
 bool may_settle(const Facts& facts, const Findings& findings);
+
+// The command that gives a group these offsets at the destination, in backquotes.
+std::string reset_command(const Facts& facts, const std::string& group, const OffsetsByGroup::mapped_type& offsets);
 
 // What a mirror cannot do at a destination with these features, one sentence for each API that it lacks.
 std::vector<std::string> describe_missing_apis(const kafka::Features& features);

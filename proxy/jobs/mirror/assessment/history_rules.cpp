@@ -62,6 +62,9 @@ void assess_held_records(const Facts& facts, const TopicFacts& topic, Collector&
            std::ranges::any_of(facts.topics, is_incomplete))
     add("because its deletions wait until the mirror's other topics are copied",
         "Let those be copied, or exclude them.");
+  else if (facts.has_held_groups())
+    add("because a group whose offsets are held back would read them again after a failover",
+        "They go when the offsets follow.");
 }
 
 void assess_former_source(const TopicFacts& topic, Collector& findings, bool recopies) {

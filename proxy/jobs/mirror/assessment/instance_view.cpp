@@ -26,6 +26,7 @@ bool is_behind(const GroupStatus& group, system_clock::time_point now) {
 
 // A transaction's records can be copied only when it has ended, so their lag counts from then.
 bool is_behind(const PartitionStatus& partition, system_clock::time_point now) {
+  if (partition.is_held) return false;  // the partition that it waits for counts
   const Seconds since_stable = now.time_since_epoch() - std::chrono::milliseconds(partition.stable_at);
   const bool is_in_transaction = partition.has_open_transaction && partition.position >= partition.source_stable;
   return std::min<Seconds>(partition.behind(now), since_stable) >
@@ -67,7 +68,7 @@ GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point no
 std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_clock::time_point now) {
   namespace kinds = assessment::kinds;
   if (status.is_retired) return {"all topics are promoted"};
-  assessment::Collector findings(assessment::Purpose::status);
+  assessment::Collector findings(assessment::Purpose::status, status.accepted);
   if (!status.trouble().empty()) findings.add(kinds::failed_check, "", status.trouble());
   const auto add = [&](const assessment::Kind& kind, auto count, const char* noun, std::string_view what) {
     if (count > 0) findings.add(kind, "", fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
@@ -80,6 +81,8 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   add(kinds::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
       "in the first copy");
   add(kinds::released, std::ranges::count_if(status.topics, &TopicStatus::is_released), "topic", "released");
+  add(kinds::missed_tombstones, std::ranges::count_if(status.topics, &TopicStatus::may_lack_tombstones), "topic",
+      "possibly without some tombstones");
   add(kinds::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
   add(kinds::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");
@@ -106,6 +109,11 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   if (!status.lacking_topics.empty())
     findings.add(kinds::uncopied, "",
                  "the source has records that are not being copied in " + list_of(status.lacking_topics));
+  if (!status.deselected_topics.empty())
+    findings.add(kinds::deselected, "", "the selection has left behind " + list_of(status.deselected_topics));
+  if (status.has_hidden_groups) findings.add(kinds::groups_hidden, "", hidden_groups_reason);
+  add(kinds::group_missing, status.inherited_groups.size(), "group",
+      "without an offset at the source, which is a copy too");
   if (status.is_list_outdated) findings.add(kinds::outdated_list, "", "the standby's topic list is out of date");
   if (status.has_foreign_member)
     findings.add(kinds::foreign_group, "", "an application has joined the mirror's own group");

@@ -68,10 +68,11 @@ inline constexpr Kind deleted_source{        {"source_deleted"},       {none,   
 inline constexpr Kind missing{               {"missing"},              {none,    stop,    stop,    fail,    none}};
 inline constexpr Kind uncopied{              {"missing"},              {none,    stop,    none,    lack,    none}};
 inline constexpr Kind not_started{           {"missing"},              {none,    warn,    none,    warn,    none}};
+inline constexpr Kind not_begun{             {"missing"},              {none,    stop,    none,    lack,    none}};
 inline constexpr Kind outgrown{              {"promoted"},             {none,    stop,    warn,    lack,    none}};
 inline constexpr Kind leftover{              {"source_deleted"},       {none,    none,    none,    skip,    skip}};
 inline constexpr Kind unlisted{              {"unchecked"},            {none,    none,    none,    warn,    none}};
-inline constexpr Kind deselected{            {"deselected"},           {none,    warn,    none,    warn,    none}};
+inline constexpr Kind deselected{            {"deselected"},           {none,    stop,    stop,    lack,    none}};
 inline constexpr Kind outdated_list{         {"outdated_list"},        {none,    stop,    none,    none,    none}};
 inline constexpr Kind unreversed{            {"reversed"},             {stop,    stop,    stop,    fail,    none}};
 inline constexpr Kind former_source{         {"destination_fenced"},   {stop,    stop,    stop,    skip,    none}};
@@ -79,12 +80,14 @@ inline constexpr Kind stale{                 {"promoted"},             {stop,   
 inline constexpr Kind no_standby{            {"diverged", "topic {}: "},
                                                                        {none,    stop,    none,    none,    none}};
 inline constexpr Kind unrecorded{            {"unrecorded"},           {none,    stop,    none,    skip,    none}};
+inline constexpr Kind unrecorded_copy{       {"unrecorded"},           {none,    stop,    none,    fail,    none}};
 inline constexpr Kind foreign_copy{          {"unrecorded"},           {none,    stop,    stop,    none,    none}};
+inline constexpr Kind topic_in_use{          {"topic_in_use"},         {stop,    stop,    stop,    none,    none}};
 inline constexpr Kind foreign_promotion{     {"unfinished_command"},   {stop,    none,    none,    none,    none}};
 inline constexpr Kind replaced_source{       {"source_replaced"},      {stop,    stop,    stop,    none,    none}};
 inline constexpr Kind promoted{              {"promoted"},             {stop,    stop,    none,    warn,    none}};
 inline constexpr Kind some_promoted{         {"promoted"},             {stop,    warn,    none,    warn,    none}};
-inline constexpr Kind released{              {"released"},             {stop,    stop,    stop,    warn,    none}};
+inline constexpr Kind released{              {"released"},             {stop,    stop,    stop,    lack,    none}};
 inline constexpr Kind copied_back{           {"reversed"},             {stop,    stop,    warn,    warn,    none}};
 inline constexpr Kind some_copied_back{      {"reversed"},             {stop,    warn,    warn,    warn,    none}};
 inline constexpr Kind committed{             {"unfinished_command"},   {stop,    stop,    none,    none,    none}};
@@ -93,7 +96,7 @@ inline constexpr Kind incomplete_promotion{  {"promoted"},             {none,   
 inline constexpr Kind first_copy{            {"seeding"},              {none,    stop,    stop,    lack,    none}};
 inline constexpr Kind replicating{           {"seeding"},              {none,    stop,    stop,    warn,    none}};
 inline constexpr Kind incomplete{            {"incomplete_copy"},      {none,    stop,    none,    lack,    none}};
-inline constexpr Kind unconfirmed_end{       {"unconfirmed_end"},      {none,    warn,    none,    warn,    none}};
+inline constexpr Kind unconfirmed_end{       {"unconfirmed_end"},      {none,    stop,    none,    lack,    none}};
 inline constexpr Kind promoting{             {"unfinished_command"},   {warn,    stop,    none,    none,    none}};
 // The state of a copy
 inline constexpr Kind unavailable{           {"unavailable"},          {stop,    stop,    stop,    warn,    stop}};
@@ -107,26 +110,31 @@ inline constexpr Kind config_refused{        {"settings"},             {stop,   
 inline constexpr Kind config_adjusted{       {"settings"},             {warn,    none,    warn,    none,    none}};
 inline constexpr Kind diverged{              {"diverged"},             {stop,    stop,    stop,    none,    none}};
 inline constexpr Kind records_deleted{       {"records_deleted"},      {stop,    stop,    stop,    none,    none}};
+inline constexpr Kind missed_tombstones{     {"missed_tombstones"},    {warn,    stop,    stop,    lack,    none}};
 inline constexpr Kind late_start{            {"late_start"},           {warn,    warn,    warn,    warn,    none}};
 inline constexpr Kind held_records{          {"held_records"},         {none,    warn,    none,    none,    none}};
 inline constexpr Kind not_running{           {"not_running"},          {none,    stop,    none,    none,    none}};
 inline constexpr Kind idle{                  {"not_running"},          {none,    warn,    none,    none,    none}};
 inline constexpr Kind lagging{               {"lagging"},              {none,    stop,    none,    none,    none}};
+inline constexpr Kind far_behind{            {"lagging"},              {none,    stop,    none,    lack,    none}};
 inline constexpr Kind falling_behind{        {"falling_behind"},       {none,    stop,    warn,    none,    none}};
 inline constexpr Kind blocked{               {"blocked"},              {none,    stop,    warn,    none,    none}};
-inline constexpr Kind stopped{               {"blocked"},              {none,    stop,    stop,    warn,    none}};
+inline constexpr Kind stopped{               {"blocked"},              {none,    stop,    stop,    lack,    none}};
 inline constexpr Kind long_transaction{      {"open_transaction"},     {none,    stop,    none,    none,    none}};
 inline constexpr Kind open_transaction{      {"open_transaction"},     {none,    warn,    none,    none,    none}};
 inline constexpr Kind unknown_lag{           {"unchecked"},            {none,    none,    none,    warn,    none}};
 inline constexpr Kind foreign_group{         {"foreign_group"},        {none,    stop,    stop,    none,    none}};
 // The fence
-inline constexpr Kind source_fenced{         {"source_fenced"},        {warn,    stop,    stop,    warn,    none}};
+inline constexpr Kind source_fenced{         {"source_fenced"},        {warn,    stop,    stop,    lack,    none}};
 inline constexpr Kind source_is_copy{        {"source_is_copy"},       {none,    none,    stop,    none,    none}};
 inline constexpr Kind unpromotable{          {"unpromotable"},         {none,    none,    stop,    none,    none}};
 inline constexpr Kind fence_risk{            {"fence_risk"},           {none,    none,    warn,    none,    none}};
 // Groups and access
 inline constexpr Kind no_groups{             {"no_groups"},            {none,    warn,    none,    none,    none}};
-inline constexpr Kind group_ahead{           {"group_ahead"},          {none,    stop,    none,    none,    none}};
+inline constexpr Kind groups_unsynced{       {"no_groups"},            {none,    stop,    none,    lack,    none}};
+inline constexpr Kind groups_hidden{         {"no_groups"},            {stop,    stop,    stop,    lack,    none}};
+inline constexpr Kind group_ahead{           {"group_ahead"},          {none,    stop,    none,    lack,    none}};
+inline constexpr Kind group_active{          {"group_active"},         {none,    none,    stop,    none,    none}};
 inline constexpr Kind group_behind{          {"group_behind"},         {none,    stop,    none,    none,    none}};
 inline constexpr Kind group_missing{         {"group_behind"},         {none,    stop,    none,    lack,    none}};
 inline constexpr Kind group_before_start{    {"group_before_start"},   {none,    stop,    stop,    none,    none}};
@@ -136,8 +144,10 @@ inline constexpr Kind transaction_hold{      {"offsets_held"},         {none,   
 inline constexpr Kind overtaken{             {"overtaken"},            {none,    stop,    warn,    lack,    none}};
 inline constexpr Kind rewind{                {"rewind"},               {none,    none,    none,    warn,    none}};
 inline constexpr Kind reread{                {"reread"},               {none,    warn,    none,    warn,    none}};
-inline constexpr Kind may_skip{              {"may_skip"},             {none,    warn,    none,    warn,    none}};
+inline constexpr Kind may_skip{              {"may_skip"},             {none,    stop,    none,    lack,    none}};
 inline constexpr Kind groups_unchecked{      {"unchecked"},            {none,    stop,    warn,    none,    none}};
+inline constexpr Kind groups_unsyncable{     {"no_groups"},            {none,    none,    stop,    none,    none}};
+inline constexpr Kind open_copy{             {"open_copy"},            {stop,    stop,    stop,    none,    stop}};
 inline constexpr Kind acls_differ{           {"acls"},                 {none,    stop,    none,    none,    none}};
 inline constexpr Kind acls_unsynced{         {"acls"},                 {none,    warn,    warn,    none,    none}};
 inline constexpr Kind acls_blocked{          {"acls"},                 {none,    stop,    stop,    none,    none}};
@@ -153,6 +163,12 @@ inline constexpr Kind irreversible{          {"irreversible"},         {none,   
 inline constexpr Kind not_reversed{          {"not_reversed"},         {none,    none,    none,    none,    skip}};
 inline constexpr Kind reversal_risk{         {"reversal_risk"},        {none,    none,    none,    none,    warn}};
 // clang-format on
+
+// An operator can accept these by their codes. A failover also goes by the codes of the findings of its steps.
+inline constexpr std::array acceptable{&deselected,         &unrecorded_copy, &topic_in_use,  &unconfirmed_end,
+                                       &missed_tombstones,  &groups_unsynced, &groups_hidden, &groups_unsyncable,
+                                       &group_ahead,        &group_active,    &group_behind,  &group_missing,
+                                       &group_before_start, &may_skip,        &open_copy};
 
 }  // namespace kinds
 }  // namespace proxy::assessment

@@ -53,7 +53,8 @@ void assess_listed(const Facts& facts, const std::string& name, const ListedTopi
                  "the mirror has lost the permission to read it, so its later records are missing");
   if (topic.state == Listed::outgrown) findings.add(kinds::outgrown, name, outgrown_reason, remedy);
   if (!topic.gap && (topic.state == Listed::starting || topic.state == Listed::refused))
-    findings.add(kinds::not_started, name, "the mirror selects it, but was not copying it");
+    findings.add(topic.state == Listed::starting ? kinds::not_begun : kinds::not_started, name,
+                 "the mirror selects it, but was not copying it");
 }
 
 // Release 0.6 writes reports, and does not renew the list.
@@ -69,13 +70,28 @@ void assess_deselected(const Facts& facts, const TopicFacts& topic, std::int64_t
   const bool is_left = !facts.uses_source() && listed.state == Listed::mirrored && !is_abandoned(listed, topic) &&
                        listed.timestamp < newest_entry - clock_margin.count();
   if ((!listed.is_deselected() && !is_left) || !is_a_copy(topic.destination.record)) return;
+  if (facts.request.purpose == Purpose::promote) return;  // it copies all of the topic
   auto selected_at = listed.timestamp;
   for (const auto& partition : topic.partitions) selected_at = std::max(selected_at, partition.report.timestamp);
   findings.add(kinds::deselected, topic.topic.name,
                "no running mirror selects it any more, so its copy lacks the records and commits since " +
                    past_time_text(selected_at, facts.timestamp),
-               "If applications do not need it, add it to --exclude. A group that writes to it skips the input of the "
-               "missing records after a failover, so move that group back.");
+               facts.uses_source()
+                   ? "Select it again, or leave it out of this command."
+                   : "Move the groups that write to it back to the input of its last records. If applications do not "
+                     "need it, leave it out of this command, or accept deselected.");
+}
+
+// A group that writes to such a topic skips input, whichever topics the command selects.
+void assess_left_behind(const Facts& facts, Collector& findings) {
+  for (const auto& name : facts.deselected)
+    if (!selects(facts.request.config, name))
+      findings.add(kinds::deselected, name,
+                   "it has left its mirror's selection, so group offsets no longer wait for its records",
+                   facts.uses_source() ? "Select it again. If no group writes to it, add it to the mirror's `exclude`, "
+                                         "or release or delete its copy."
+                                       : "Move the groups that write to it back to the input of its last records. If "
+                                         "there are none, accept deselected.");
 }
 
 // kafka-topics.sh takes a regular expression.
@@ -110,16 +126,10 @@ void assess_leftovers(const Facts& facts, Collector& findings) {
 }
 
 void assess_rewinds(const Facts& facts, Collector& findings) {
-  for (const auto& [group, offsets] : facts.rewinds) {
-    std::string lines;
-    for (const auto& [partition, offset] : offsets)
-      lines += fmt::format(" {},{},{}", partition.topic, partition.partition, offset);
+  for (const auto& [group, offsets] : facts.rewinds)
     findings.add(kinds::rewind, group, "the group skips input if it writes to a topic that lacks records",
-                 fmt::format("In that case, run this before it starts, unless you have done so after an earlier "
-                             "command: `printf '%s\\n'{} > rewind.csv && {} --group={} "
-                             "--reset-offsets --from-file rewind.csv --execute`",
-                             lines, facts.destination.groups_tool, shell_word(group)));
-  }
+                 "In that case, run this before it starts, unless you have done so after an earlier command: " +
+                     reset_command(facts, group, offsets));
 }
 
 bool is_outdated(const Facts& facts, const TopicFacts& topic, const std::set<std::string>& listing_mirrors) {
@@ -139,6 +149,7 @@ void assess_list(const Facts& facts, Collector& findings) {
     newest_entry = std::max(newest_entry, topic.timestamp);
   }
   assess_leftovers(facts, findings);
+  assess_left_behind(facts, findings);
   assess_rewinds(facts, findings);
   for (const auto& topic : facts.topics) {
     assess_deselected(facts, topic, newest_entry, findings);
@@ -166,6 +177,8 @@ void assess_list_age(const Facts& facts, Collector& findings) {
 
 bool may_settle(const Facts& facts, const Findings& findings) {
   if (facts.instances.value_or(0) == 0) return false;
+  const bool syncs_acls = facts.read_accesses.destination.acls &&
+                          std::ranges::any_of(facts.topics, [](const TopicFacts& topic) { return topic.options.acls; });
   const auto is_passing = [&](const Finding& problem) {
     const auto is = [&](const Kind& kind) { return problem.is(kind); };
     const auto is_failing = [&](const std::string& name) {
@@ -173,7 +186,8 @@ bool may_settle(const Facts& facts, const Findings& findings) {
     };
     // The mirror's report of a hold takes a few seconds.
     if (is(kinds::group_behind)) return findings.has(kinds::open_transaction);
-    return is(kinds::outdated_list) || is(kinds::retriable_error) ||
+    return is(kinds::outdated_list) || is(kinds::groups_unsynced) || is(kinds::unconfirmed_end) ||
+           is(kinds::not_begun) || (is(kinds::open_copy) && syncs_acls) || is(kinds::retriable_error) ||
            ((is(kinds::missing) || is(kinds::unrecorded) || is(kinds::not_running) || is(kinds::incomplete) ||
              is(kinds::offsets_held)) &&
             std::ranges::none_of(problem.subjects, is_failing));

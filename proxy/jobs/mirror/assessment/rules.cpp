@@ -1,9 +1,10 @@
-// The findings about the clusters, the selection, groups and access.
+// The findings about the clusters, the selection and access.
 #include <fmt/format.h>
 
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/assessment/scope.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
+#include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -83,116 +84,29 @@ void assess_destination(const Facts& facts, Collector& findings) {
                  "Grant it.");
 }
 
-constexpr const char* no_offset =
-    "the group has no offset for a partition at the destination, so auto.offset.reset decides where it begins there";
-
-// Without a source, the reports say which groups have no offset.
-void assess_reported_groups(const Facts& facts, Collector& findings) {
-  if (facts.uses_source()) return;
-  for (const auto& topic : facts.topics)
-    for (const auto& partition : topic.partitions)
-      for (const auto& group : partition.report.missing_groups)
-        if (topic.destination.record)
-          findings.add(kinds::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
-}
-
-// Only the mirror knows why it has not synced an offset. Its report is renewed every minute, by a clock of its own.
-bool waits_for_transaction(const Facts& facts, const GroupDifference& difference) {
-  const auto* partition = find_partition(facts, difference.partition);
-  return partition != nullptr && facts.instances > 0U && difference.destination >= 0 &&
-         partition->report.held_groups.contains(log::printable(difference.group)) &&
-         facts.timestamp - partition->report.timestamp < 3 * transaction_age_max.count();
-}
-
-void assess_differences(const Facts& facts, Collector& findings) {
-  constexpr auto held_or_skipped =
-      "Offsets wait until every topic of the mirror is copied, and so for its open transactions to end. Check all of "
-      "those "
-      "topics. The mirror also skips groups "
-      "that it does not select, or that have members at the destination.";
-  const auto remedy = facts.has_held_groups() ? held_or_skipped : facts.remedy(remedies::sync_groups);
-  std::set<std::string> held;
-  std::int64_t reread = 0;
-  for (const auto& one : facts.groups.differences) {
-    if (one.destination > one.source) {
-      findings.add(kinds::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
-                   "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
-    } else if (facts.commits_past_end.contains({one.group, one.partition})) {
-      findings.add(kinds::group_past_end, one.group,
-                   "the group has committed past the end of the source's log, so its offset at the destination is the "
-                   "end of the copy");
-    } else if (waits_for_transaction(facts, one)) {
-      held.insert(one.group);
-      reread += std::min(one.source - one.destination, INT64_MAX - reread);
-    } else {
-      findings.add(one.destination < 0 ? kinds::group_missing : kinds::group_behind, one.group,
-                   one.destination < 0 ? no_offset : "the group's latest offsets are not at the destination", remedy);
-    }
-  }
-  for (const auto& group : held)
-    findings.add(kinds::transaction_hold, group,
-                 fmt::format("the latest commits wait for an open transaction to end, so after a failover {} offsets "
-                             "would be read again",
-                             reread));
-}
-
-void assess_groups(const Facts& facts, Collector& findings) {
-  const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
-  if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
-    findings.add(kinds::unavailable, offsets_topic_name,
-                 "a partition has no leader or too few replicas in sync at the destination, so groups cannot commit",
-                 "Start its brokers.");
-  for (const auto& topic : facts.topics) {
-    if (!topic.source.exists() || !is_copyable(standing_of(facts, topic))) continue;
-    if (topic.options.groups.empty())
-      findings.add(kinds::no_groups, topic.topic.name, "no group offsets are synced or compared",
-                   "Select groups with --groups.");
-    else if (facts.groups.groups.empty())
-      findings.add(kinds::no_groups, topic.topic.name, "no selected group has offsets for the copied topics");
-  }
-  assess_differences(facts, findings);
-  std::int64_t reread = 0;
-  for (const auto& topic : facts.topics)
-    for (const auto& partition : topic.partitions)
-      if (is_copy_for(facts.request.purpose, topic.destination.record))
-        reread += std::min(partition.report.reread, INT64_MAX - reread);
-  const auto may_skip = [](const TopicFacts& topic) {
-    const auto& record = topic.destination.record;
-    return is_a_copy(record) && !topic.has_divergence() && !record->mirror.groups.empty() &&
-           !record->mirror.holds_offsets;
-  };
-  // The gaps are stored beside the reports, and are lost with them.
-  const auto is_reported = [](const TopicFacts& topic) {
-    return std::ranges::any_of(topic.partitions, [](const PartitionFacts& one) { return one.report.timestamp > 0; });
-  };
-  const auto is_lacking = [](const auto& one) { return one.second.is_lacking(); };
-  const bool knows_no_gap =
-      !facts.uses_source() && facts.holds_offsets() && std::ranges::none_of(facts.list, is_lacking);
-  if (std::ranges::any_of(facts.topics, may_skip))
-    findings.add(
-        kinds::may_skip, "",
-        "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
-        facts.uses_source() ? "Run the mirror of this release without `hold_offsets: off`." : "");
-  else if (knows_no_gap && std::ranges::none_of(facts.topics, is_reported))
-    findings.add(kinds::may_skip, "",
-                 "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
-                 "Before the applications start, move each group back to the input of its last output, or further.");
-  else if (knows_no_gap)
-    findings.add(
-        kinds::reread, "",
-        reread == 0 ? "groups resume at the offsets that were last synced, and read a few seconds of input again"
-                    : fmt::format("groups read at least {} offsets again, because their later commits were waiting for "
-                                  "records that have not arrived",
-                                  reread));
-  for (const auto& group : facts.groups.unchecked)
-    findings.add(kinds::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
-                 facts.remedy(remedies::avoid_share_group));
+// With `acls`, a new copy gets its own before its first record.
+void assess_exposure(const Facts& facts, const TopicFacts& topic, Collector& findings) {
+  const auto& [name, copy] = std::pair(topic.topic.name, topic.topic.destination_name);
+  const auto& accesses = facts.read_accesses;
+  const bool is_reversed = facts.request.purpose == Purpose::reverse;
+  const auto& record = topic.destination.record;
+  const bool is_written =
+      is_reversed ? is_live_after_move(topic.source.record) : is_copyable(standing_of(facts, topic));
+  const bool is_accepted =
+      record && record->is_copied() && record->mirror.accepts_open_copy && facts.request.purpose != Purpose::preflight;
+  const bool gets_acls = (facts.request.config.acls || topic.options.acls) &&
+                         (!record || facts.request.purpose == Purpose::preflight) && accesses.destination.acls &&
+                         accesses.destination.exposure_of(copy) != Exposure::open;
+  if (!topic.source.exists() || !is_written || is_accepted || gets_acls) return;
+  if (const auto leak = accesses.leak(name, copy); !leak.empty())
+    findings.add(kinds::open_copy, name, leak, open_copy_remedy);
 }
 
 // Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.
 void assess_access(const Facts& facts, Collector& findings) {
   bool acls = false, quotas = false;
   for (const auto& topic : facts.topics) {
+    assess_exposure(facts, topic, findings);
     acls = acls || topic.options.acls;
     quotas = quotas || topic.options.quotas;
     const auto& record = topic.destination.record;
@@ -317,14 +231,13 @@ std::vector<std::string> describe_missing_apis(const kafka::Features& features) 
 }
 
 Findings assess(const Facts& facts) {
-  Collector findings(facts.request.purpose);
+  Collector findings(facts.request.purpose, facts.request.config.accepted);
   assess_selection(facts, findings);
   assess_topics(facts, findings);
   assess_history(facts, findings);
   if (facts.request.purpose == Purpose::reverse) assess_reversals(facts, findings);
   assess_destination(facts, findings);
   assess_list(facts, findings);
-  assess_reported_groups(facts, findings);
   assess_groups(facts, findings);
   assess_access(facts, findings);
   for (const auto& error : facts.errors) {

@@ -1,6 +1,8 @@
 #include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/assessment/survey_pass.hpp"
 #include "proxy/jobs/mirror/assessment/validation.hpp"
+#include "proxy/jobs/mirror/lifecycle/lineage.hpp"
+#include "proxy/jobs/mirror/sync/ownership.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -27,7 +29,8 @@ std::vector<Cohort> form_cohorts(SurveyPass& pass) {
     auto& options = topic.options;
     if (topic.destination.record && standing != Standing::foreign_copy) options = topic.destination.record->mirror;
     if (!pass.config.group.empty()) options.group = pass.config.group;
-    if (!pass.config.groups.empty()) options.groups = pass.config.groups;
+    // The preflight is about the mirror that would start, and not about the one that has run.
+    options.groups = pass.purpose == Purpose::preflight ? pass.config.groups : groups_for(pass.config, options);
     options.acls = standing != Standing::promoted && (options.acls || pass.config.acls);
     options.quotas = standing != Standing::promoted && (options.quotas || pass.config.quotas);
     auto cohort = std::ranges::find_if(cohorts, [&](const Cohort& one) {
@@ -85,6 +88,15 @@ Async<> check_partition(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& 
   }
 }
 
+Async<> check_takeover(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topic) {
+  const auto& selected = topic.topic;
+  const auto ends = co_await pass.destination.offsets(selected.destination_name, selected.destination_partitions,
+                                                      kafka::OffsetSpec::high_watermark);
+  if (std::ranges::any_of(ends, [](std::int64_t end) { return end > 0; })) co_return;
+  auto starts = co_await pass.source.offsets(selected.name, selected.partitions, kafka::OffsetSpec::log_start);
+  topic.takeover_obstacle = co_await takeover_obstacle(clusters, selected, std::move(starts));
+}
+
 Async<> check_topic(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topic) {
   const auto standing = standing_of(pass.facts, topic);
   const auto record = standing == Standing::foreign_copy ? std::nullopt : topic.destination.record;
@@ -97,6 +109,10 @@ Async<> check_topic(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topi
     if (!is_offline(pass, topic.topic.destination_name, partition.partition))
       checks.push_back(attempt(pass, to_string(partition),
                                check_partition(pass, clusters, topic, standing, partition.partition, shared)));
+  if (pass.facts.uses_source() && standing == Standing::unrecorded && pass.purpose != Purpose::reverse &&
+      !clusters.accepts(kinds::topic_in_use.code) &&
+      !has_been_copy(topic.stored, topic.topic, topic.destination.config))
+    checks.push_back(attempt(pass, topic.topic.name, check_takeover(pass, clusters, topic)));
   if (pass.purpose == Purpose::preflight && standing != Standing::promoted)
     checks.push_back(attempt(pass, topic.topic.name, try_copy(pass.facts, pass.destination, topic)));
   if (pass.purpose == Purpose::promote && topic.destination.exists() && standing != Standing::promoted)
@@ -164,12 +180,31 @@ Async<> check_access(SurveyPass& pass, const std::vector<Cohort>& cohorts) {
   pass.facts.access = co_await compare_access(clusters);
 }
 
+Async<> check_exposure(SurveyPass& pass) {
+  pass.facts.read_accesses = co_await read_accesses(pass.source, pass.destination);
+}
+
+// A mirror that syncs groups records this, and `status` may have another principal.
+Async<> check_hidden_groups(SurveyPass& pass) {
+  const auto is_unrecorded = [](const TopicFacts& topic) {
+    return !topic.options.groups.empty() &&
+           (!topic.destination.record || topic.destination.record->mirror.groups.empty());
+  };
+  if (pass.purpose == Purpose::preflight ||
+      (pass.purpose == Purpose::promote && std::ranges::any_of(pass.facts.topics, is_unrecorded)))
+    pass.facts.has_hidden_groups = co_await has_hidden_groups(pass.config, pass.source);
+}
+
 }  // namespace
 
 Async<> survey_copies(SurveyPass& pass) {
   std::list<Async<>> checks;
   const auto cohorts = form_cohorts(pass);
   for (const auto& cohort : cohorts) checks.push_back(check_cohort(pass, cohort));
+  if (pass.facts.uses_source()) {
+    checks.push_back(attempt(pass, "ACLs", check_exposure(pass)));
+    checks.push_back(attempt(pass, "groups", check_hidden_groups(pass)));
+  }
   if (pass.purpose != Purpose::preflight && pass.purpose != Purpose::reverse)
     checks.push_back(attempt(pass, "ACLs and quotas", check_access(pass, cohorts)));
   for (auto& check : checks) co_await check;

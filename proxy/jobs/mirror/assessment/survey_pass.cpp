@@ -18,12 +18,18 @@ Async<> find_holds(SurveyPass& pass, Scheduler::Duration elapsed) {
   for (auto& one : measuring) co_await one;
 }
 
+void read_list(SurveyPass& pass, const ReportValues& values) {
+  select_list(pass.facts, values, pass.records);
+  pass.facts.deselected =
+      deselected_copies(pass.facts.list, pass.records, pass.destination.metadata(), pass.config.topic_prefix);
+}
+
 // The reason why a partition or a group is behind may have changed while the survey waited, and so may the list.
 Async<> renew_reports(SurveyPass& pass) {
   if (!pass.facts.uses_source() || pass.facts.instances == 0U || is_offline(pass, "__mirrorpid_progress")) co_return;
   const auto values = co_await load_reports(pass.destination);
   const auto reports = parse_reports(values, pass.destination.metadata());
-  select_list(pass.facts, values, pass.records);
+  read_list(pass, values);
   for (auto& topic : pass.facts.topics)
     for (TopicPartition copy{topic.topic.destination_name, 0}; auto& partition : topic.partitions) {
       if (const auto found = reports.find(copy); found != reports.end()) {
@@ -138,7 +144,7 @@ Async<> run_pass(SurveyPass& pass) {
     const auto reports = parse_reports(values, pass.destination.metadata());
     select_scope(pass.facts,
                  {pass.source.metadata(), pass.destination.metadata(), pass.source_records, pass.records, reports});
-    select_list(pass.facts, values, pass.records);
+    read_list(pass, values);
   }
   std::list<Async<>> checks;
   for (auto& topic : pass.facts.topics) checks.push_back(attempt(pass, topic.topic.name, describe(pass, topic)));
@@ -149,6 +155,7 @@ Async<> run_pass(SurveyPass& pass) {
   if (!pass.facts.uses_source())
     co_await finishes_within(pass.source.scheduler(), 5s,
                              attempt(pass, "group offsets", confirm_missing_groups(pass.facts, pass.destination)));
+  if (!pass.facts.uses_source()) pass.facts.journal = co_await compare_with_journal(pass.facts, pass.destination);
   if (pass.purpose == Purpose::failover)
     co_await finishes_within(
         pass.source.scheduler(), 5s,
@@ -167,6 +174,11 @@ Async<> run_pass(SurveyPass& pass) {
   if (pass.purpose == Purpose::status)
     co_await attempt(pass, "group offsets", find_holds(pass, pass.source.scheduler().now() - began_at));
   if (pass.purpose == Purpose::status) co_await attempt(pass, "progress reports", renew_reports(pass));
+  const auto is_chained = [](const TopicFacts& topic) {
+    return topic.destination.record && topic.destination.record->is_chained;
+  };
+  if (pass.purpose == Purpose::status && pass.facts.uses_source() && std::ranges::any_of(pass.facts.topics, is_chained))
+    co_await attempt(pass, "group offsets", confirm_missing_groups(pass.facts, pass.destination));
   co_await attempt(pass, "groups and transactions", survey_applications(pass));
 }
 

@@ -11,6 +11,7 @@
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 #include "proxy/jobs/mirror/lifecycle/replicas.hpp"
 #include "proxy/jobs/mirror/sync/backfill_end.hpp"
+#include "proxy/jobs/mirror/sync/ownership.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -18,6 +19,9 @@ namespace {
 using State = TopicRecord::State;
 using Phase = TopicRecord::Phase;
 using Progress = PartitionFacts::Progress;
+
+// What is older does not count among the latest records. Kafka lets a transaction stay open for 15 minutes.
+constexpr std::chrono::milliseconds lag_max = std::chrono::minutes(20);
 
 std::string connection_options(const ClusterFacts& cluster, std::string_view address_flag, std::string_view file_flag) {
   auto options = fmt::format("{} {}", address_flag, shell_word(to_string(cluster.brokers.begin()->second)));
@@ -27,13 +31,15 @@ std::string connection_options(const ClusterFacts& cluster, std::string_view add
 
 class TopicRules {
  public:
-  TopicRules(const Facts& facts, const TopicFacts& topic, bool has_copies, Collector& findings)
+  TopicRules(const Facts& facts, const TopicFacts& topic, bool has_copies, bool has_open_transaction,
+             Collector& findings)
       : facts_(facts),
         topic_(topic),
         name_(topic.topic.name),
         record_(topic.destination.record),
         standing_(standing_of(facts, topic)),
         has_copies_(has_copies),
+        has_open_transaction_(has_open_transaction),
         findings_(findings) {}
 
   void run() {
@@ -108,7 +114,9 @@ class TopicRules {
         if (is_emptied_original()) return add(kinds::diverged, emptied_reason, remedies::resolve_divergence);
         if (facts_.request.purpose == Purpose::failover && !has_settings_of_copy(topic_.destination.config))
           return add(kinds::unrecorded, "it is not a copy, and stays as it is");
-        return add(kinds::unrecorded,
+        if (!topic_.takeover_obstacle.empty())
+          return add(kinds::topic_in_use, topic_.takeover_obstacle, takeover_remedy);
+        return add(facts_.request.purpose == Purpose::failover ? kinds::unrecorded_copy : kinds::unrecorded,
                    "no readable topic record says that the destination topic is a copy of this source",
                    remedies::record_copy);
       case Standing::promoted_back:
@@ -175,6 +183,11 @@ class TopicRules {
   }
 
   void assess_promoted() {
+    if (record_->is_released && facts_.request.purpose == Purpose::failover)
+      return add(kinds::released,
+                 "it was released, so it has the records and commits of that test, and lacks the source's since",
+                 "Reset the groups that have committed during the test. To use the topic as it is, repeat the failover "
+                 "with --accept released.");
     if (record_->is_released && record_->state == State::promoted)
       return add(kinds::released, "it was released, and a mirror copies it again only after it is deleted",
                  remedies::exclude_released);
@@ -234,8 +247,8 @@ class TopicRules {
       add(kinds::first_copy, unfinished, remedies::finish_first_copy);
     else if (record_->phase() == Phase::first_copy)
       add(record_->state == State::replicating ? kinds::replicating : kinds::first_copy,
-          unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
-                                            "acks=all means one replica"
+          unfinished + (record_->replicas ? ". The failover adds them, and until enough are in sync, "
+                                            "the topic refuses writes with acks=all"
                                           : ""));
     else
       assess_first_records();
@@ -243,7 +256,9 @@ class TopicRules {
       add(kinds::unconfirmed_end,
           "no mirror has compared the copy with its source since a backfill, so its last records may be at wrong "
           "offsets",
-          "Run `mirrorpid verify` when the source responds.");
+          facts_.uses_source() ? facts_.remedy(remedies::start_mirror)
+                               : "Run `mirrorpid verify` when the source responds.");
+    assess_tombstones();
     if (record_->state == State::cancelling)
       add(kinds::promoting, "a promotion is being cancelled, and the source may refuse writes",
           remedies::finish_cancellation);
@@ -253,6 +268,25 @@ class TopicRules {
     if (!topic_.may_be_running)
       add(kinds::idle, std::string("no mirror is running, so new records and commits are not copied") +
                            (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
+  }
+
+  // `promote` copies a backlog by itself, so it cannot leave that judgement to a mirror.
+  void assess_tombstones() {
+    const auto settings = settings_of(topic_);
+    const auto is_overdue = [&](const PartitionFacts& one) {
+      const auto reached =
+          one.report.timestamp > 0 ? one.report.reached_timestamp : facts_.timestamp - one.behind_ms.value_or(0);
+      return one.progress == Progress::behind &&
+             facts_.timestamp - std::max(reached, settings.complete_at) > settings.delete_retention_ms;
+    };
+    if (record_->may_lack_tombstones ||
+        (facts_.request.purpose == Purpose::promote && !topic_.may_be_running && settings.is_source_compacted &&
+         std::ranges::any_of(topic_.partitions, is_overdue)))
+      add(kinds::missed_tombstones,
+          "the copy has been behind for longer than delete.retention.ms, so deleted keys may live on in it",
+          facts_.uses_source()
+              ? "Let a mirror catch up, and run `mirrorpid verify`. If that finds differences, copy the topic again."
+              : "Delete those keys again if you know them.");
   }
 
   void assess_availability() {
@@ -336,9 +370,7 @@ class TopicRules {
     assess_hold(name, partition);
     if (!topic_.destination.exists()) return;
 
-    if (partition.progress == Progress::unknown && !report.problem.empty())
-      findings_.add(report.source_end < 0 ? kinds::stopped : kinds::blocked, name,
-                    (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.problem);
+    if (partition.progress == Progress::unknown) assess_last_report(name, partition);
     if (partition.has_long_transaction(facts_.timestamp))
       findings_.add(kinds::long_transaction, name,
                     "an open transaction at the source has held back the copy for over 5 minutes",
@@ -346,7 +378,12 @@ class TopicRules {
     else if (partition.progress == Progress::in_transaction)
       findings_.add(kinds::open_transaction, name, "records in and after an open transaction are copied when it ends");
 
-    const bool is_behind = partition.progress == Progress::behind;
+    const bool waits_for_output = has_open_transaction_ && topic_.may_be_running && report.problem.empty() &&
+                                  may_have_connector_offsets(name_, topic_.source.config);
+    const bool is_behind = partition.progress == Progress::behind && !waits_for_output;
+    if (partition.progress == Progress::behind && waits_for_output)
+      findings_.add(kinds::open_transaction, name,
+                    "it may have Kafka Connect's offsets, which wait for the open transactions of the other topics");
     const auto holes = partition.hole_rates(facts_.timestamp);
     // A new mirror tries again, so that alone does not stop a promotion.
     if (!topic_.may_be_running && is_behind && report.is_stopped)
@@ -365,9 +402,24 @@ class TopicRules {
           "Wait for the mirror. Its log and status page show what limits it.");
   }
 
+  // Every partition reports a problem once its source is lost, so only those count that were not going to end.
+  void assess_last_report(const std::string& name, const PartitionFacts& partition) {
+    const auto& report = partition.report;
+    const bool is_deleted = facts_.list.contains(name_) && facts_.list.at(name_).state == ListEntry::State::deleted;
+    const bool has_stopped = report.source_end < 0 || ((report.is_stopped || report.is_stuck) && partition.lag() != 0);
+    if (!report.problem.empty() && has_stopped && !is_deleted)
+      findings_.add(kinds::stopped, name, "the mirror had stopped it: " + report.problem);
+    else if (!report.problem.empty())
+      findings_.add(kinds::blocked, name, "last reported: " + report.problem);
+    if (!has_stopped && !is_deleted && partition.behind_ms > lag_max.count())
+      findings_.add(kinds::far_behind, name,
+                    "the copy was over 20 minutes behind, so it lacks more than the latest records");
+  }
+
   void assess_hold(const std::string& name, const PartitionFacts& partition) {
     if (!facts_.has_held_groups() || (facts_.list.contains(name_) && facts_.list.at(name_).gap)) return;
     if (partition.progress == Progress::in_transaction && !partition.has_long_transaction(facts_.timestamp)) return;
+    if (has_open_transaction_ && may_have_connector_offsets(name_, topic_.source.config)) return;
     const bool is_failing = !partition.report.problem.empty() ||
                             (facts_.list.contains(name_) && facts_.list.at(name_).state == ListEntry::State::refused);
     const auto* remedy = partition.progress == Progress::in_transaction
@@ -428,7 +480,7 @@ class TopicRules {
   const std::string& name_;
   const std::optional<TopicRecord>& record_;
   Standing standing_;
-  bool has_copies_;  // among the selected topics
+  bool has_copies_, has_open_transaction_;  // among the selected topics
   Collector& findings_;
 };
 
@@ -437,7 +489,10 @@ class TopicRules {
 void assess_topics(const Facts& facts, Collector& findings) {
   const bool has_copies = std::ranges::any_of(
       facts.topics, [&](const TopicFacts& topic) { return is_copyable(standing_of(facts, topic)); });
-  for (const auto& topic : facts.topics) TopicRules(facts, topic, has_copies, findings).run();
+  const bool has_open_transaction = std::ranges::any_of(facts.topics, [](const TopicFacts& topic) {
+    return std::ranges::count(topic.partitions, Progress::in_transaction, &PartitionFacts::progress) > 0;
+  });
+  for (const auto& topic : facts.topics) TopicRules(facts, topic, has_copies, has_open_transaction, findings).run();
 }
 
 std::string describe_unrestored(const TopicRecord& record, const std::string& key) {

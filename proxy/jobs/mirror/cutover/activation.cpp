@@ -80,6 +80,7 @@ class Activation {
     Work work{topic, claim_.owned(topic)};
     if (work.record.unrestored) co_return;
     if (work.record.replicas) work.obstacle = co_await end_backfill(work);
+    const bool is_backfilled = !work.obstacle.empty();
     try {
       work.metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
     } catch (const kafka::Error& error) {
@@ -105,6 +106,7 @@ class Activation {
 
     auto plan = plan_restoration(work.record, work.config, work.metadata,
                                  work.obstacle.empty() ? std::optional(work.content) : std::nullopt);
+    if (is_backfilled) co_await demand_replicas(work, plan);
     co_await apply(work, plan);
     usable_.insert(topic);
     if (!work.obstacle.empty()) {
@@ -128,6 +130,15 @@ class Activation {
     } catch (const std::runtime_error& error) {
       co_return error.what();
     }
+  }
+
+  // A backfill's min.insync.replicas=1 would let one replica acknowledge the applications' records. With the real
+  // value, producers wait for the others instead. That comes after the seal, whose marker would wait for them too.
+  Async<> demand_replicas(const Work& work, Restoration& plan) {
+    auto needed = co_await real_min_in_sync(destination_, work.topic, work.record.replicas->min_in_sync);
+    needed = std::max(needed, number_of({work.record.real_configs()}, min_in_sync_key, 1));
+    for (const auto& entry : work.record.replicas->assignment) needed = std::min(needed, std::ssize(entry.second));
+    if (needed > number_of(work.config, min_in_sync_key, 1)) plan.changes[min_in_sync_key] = std::to_string(needed);
   }
 
   // Ends the partition's life as a copy, and looks at what it holds.

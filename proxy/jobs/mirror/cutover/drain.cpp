@@ -138,7 +138,7 @@ CopiedPartitions Drain::positions_at(const Offsets& ends) const {
 
 Async<> Drain::sync_log_starts() {
   const auto copied = co_await positions();
-  LogStartSync task(clusters_, barrier_);
+  LogStartSync task(clusters_, barrier_, groups_);
   co_await task.sync_now(copied);
   require_none(task.problem());  // first, so that a deletion that has failed still counts as waiting
   has_waiting_deletions_ = task.is_waiting();
@@ -160,6 +160,21 @@ Async<> Drain::sync_groups() {
   co_await groups_.sync_now(std::move(copied));
   awaited_.require_all_awaited();
   require_none(groups_.problem());
+  require_no_own_commits();
+}
+
+// A switch has refusals of its own for such groups.
+void Drain::require_no_own_commits() {
+  if (clusters_.config.is_of_switch()) return;
+  for (const auto& [group, action] : groups_.left_groups()) {
+    const bool is_ahead = action == OffsetAction::leave_ahead;
+    const auto* code = is_ahead ? assessment::kinds::group_ahead.code : assessment::kinds::group_behind.code;
+    if (!clusters_.accepts(code))
+      throw FatalError(
+          fmt::format("group {} has committed at the destination, so it would {} there. Delete it there, or accept {} "
+                      "to let it keep its offsets",
+                      log::printable(group), is_ahead ? "skip records" : "read records again", code));
+  }
 }
 
 // A transaction's marker can reach the topics before it reaches the group's coordinator.
@@ -212,6 +227,7 @@ Async<> Drain::sync_final_groups(Applications applications) {
                                  to_string(compared.before_start.front().partition)));
   report_.active_groups = active.all();
   co_await require_settable(clusters_.destination, compared, clusters_.config.origin);
+  const auto left = groups_.left_groups();
   for (const auto& difference : compared.differences) {
     const auto& id = difference.group;
     if (difference.destination > difference.source) {
@@ -224,6 +240,7 @@ Async<> Drain::sync_final_groups(Applications applications) {
       continue;
     }
     if (difference.destination >= inspected_ends_[difference.partition]) continue;
+    if (applications == Applications::running && left.contains(id)) continue;  // that is accepted
     // A group that runs may have committed again since the sync.
     if (applications == Applications::held || std::ranges::count(report_.active_groups, id) == 0)
       throw RetriableError(

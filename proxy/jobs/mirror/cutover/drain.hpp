@@ -49,6 +49,7 @@ class Drain {
 
  private:
   Async<> sync_groups();
+  void require_no_own_commits();
   Async<std::int64_t> inspect(const TopicPartition& partition);
   Async<bool> add_partitions(SelectedTopic& topic);
   Async<Offsets> copy_ends();

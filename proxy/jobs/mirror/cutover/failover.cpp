@@ -9,6 +9,7 @@
 #include "proxy/jobs/mirror/cutover/activation.hpp"
 #include "proxy/jobs/mirror/cutover/group_starts.hpp"
 #include "proxy/jobs/mirror/cutover/operations.hpp"
+#include "proxy/jobs/mirror/cutover/recorded_source.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -50,6 +51,13 @@ class Failover final : public Operation {
     for (const auto& topic : facts_.topics)
       if (needs_failover(facts_, topic) && !leftovers.contains(topic.topic.name)) pending_.push_back(topic.topic);
     report_lags();
+    if (live_ == Live::copy && accepts(kinds::released))
+      for (const auto& topic : facts_.topics)
+        if (const auto& record = topic.destination.record; record && record->is_released)
+          taken_over_.push_back(topic.topic);
+    if (!taken_over_.empty())
+      report_.plan = {"use " + count_of(taken_over_.size(), "released topic") + " in place of the source"};
+    if (pending_.empty() && !taken_over_.empty()) co_return;
     if (pending_.empty() && !report_.is_refused() && advises_consumers()) {
       co_await rewinds_.read_offsets();
       report_rewinds();
@@ -62,15 +70,18 @@ class Failover final : public Operation {
           "These topics were promoted before, and the destination has none of the records that the source has got "
           "since. If that was a failover test, those records are missing.";
     if (pending_.empty()) co_return;
-    report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
-                        " without waiting for the source. This cannot be cancelled",
-                    "append one marker to each partition, which shuts out late writes of mirrors",
-                    "restore the real settings and write access"};
+    report_.plan.insert(report_.plan.end(),
+                        {"end the mirroring of " + count_of(pending_.size(), "topic") +
+                             " without waiting for the source. This cannot be cancelled",
+                         "append one marker to each partition, which shuts out late writes of mirrors",
+                         "restore the real settings and write access"});
+    defer_left_out();
+    co_await move_groups_to_starts(destination_, group_patterns(), late_starts(), kafka::AdminMode::validate_only,
+                                   report_);
     if (find_lack() != nullptr)
       report_.plan.emplace_back("exit with 1, because more than the latest records is missing");
-    defer_left_out();
-    co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::validate_only, report_);
     if (live_ == Live::source) co_return plan_release();
+    if (!context_.config.is_of_switch()) co_await refuse_if_source_responds();
     report_.warn(found::data_loss, {},
                  "records that were not copied are missing, and transactions may have arrived in part");
     // The instances of a switch fence it when it returns.
@@ -85,6 +96,8 @@ class Failover final : public Operation {
   Async<> execute() override {
     co_await read_records(records_);
     const Finally finally([this] { describe(); });
+    auto taking = for_each(taken_over_, [this](const SelectedTopic& topic) { return take_over(topic); });
+    co_await taking;
     Claim::Changes changes;
     for (const auto& topic : pending_) {
       const auto record = current_record(records_, topic);
@@ -100,7 +113,7 @@ class Failover final : public Operation {
     co_await step;
     co_await claim.await_exclusive();
     if (live_ == Live::copy && facts_.holds_offsets()) co_await report_late_overtaking();
-    co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::apply, report_);
+    co_await move_groups_to_starts(destination_, group_patterns(), late_starts(), kafka::AdminMode::apply, report_);
     const auto applications = context_.config.is_of_switch() ? Applications::held : Applications::running;
     if (advises_consumers()) co_await rewinds_.read_offsets();
     // An activation that fails can have opened some topics.
@@ -112,9 +125,10 @@ class Failover final : public Operation {
     report_incomplete_copies();
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
-    if (report_.findings.has(kinds::source_responds))
-      report_.advice += " If this is a test, do neither: see \"Failover tests\" in the manual.";
-    if (live_ == Live::source) report_.advice = "Exclude the topics from their mirror, or stop it.";
+    if (live_ == Live::source)
+      report_.advice =
+          "The topics are no standby any more. After a test, repeat the command with --discard. Otherwise exclude them "
+          "from their mirror, or stop it.";
     if (!left_out_.empty())
       throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
                        left_out_.front().text());
@@ -122,6 +136,42 @@ class Failover final : public Operation {
   }
 
  private:
+  bool accepts(const FindingType& type) const { return context_.config.accepted.contains(type.code); }
+
+  // `reverse` refuses a released topic, because its source is still the live one.
+  Async<> take_over(const SelectedTopic& topic) {
+    const auto released = current_record(records_, topic);
+    if (!released || !released->is_released) co_return;
+    auto live = released;
+    live->is_released = false;
+    const auto stored = co_await records_.replace(topic.destination_name, released, live);
+    if (stored != TopicRecords::Stored::yes)
+      throw FatalError("the record of topic " + topic.destination_name + " cannot be changed");
+  }
+
+  Async<> refuse_if_source_responds() {
+    if (accepts(kinds::source_responds)) co_return;
+    bool responds = report_.findings.has(kinds::source_responds);
+    if (context_.config.source.bootstrap_servers.empty() && context_.connect_to)
+      responds = co_await has_recorded_source(facts_, context_.connect_to);
+    if (!responds) co_return;
+    for (auto& warning : report_.findings.take(Severity::warning))
+      if (!warning.is(kinds::source_responds)) report_.findings.add(std::move(warning));
+    report_.refuse(kinds::source_responds, {},
+                   "the source responds, and a failover would lose its latest and all later records",
+                   "use `promote`, or `release` for a test. To fail over all the same, add --accept source_responds");
+  }
+
+  StartOffsets late_starts() const {
+    std::set<std::string> names;
+    for (const auto& topic : pending_) names.insert(topic.name);
+    StartOffsets starts;
+    for (const auto& topic : facts_.topics)
+      if (const auto& record = topic.destination.record; record && names.contains(topic.topic.name))
+        starts[topic.topic.destination_name] = {record->start_offsets, record->upstream_starts};
+    return starts;
+  }
+
   // A switch has its own rule, because the proxy lets some consumers notice the failover.
   bool advises_consumers() const { return live_ == Live::copy && !context_.config.is_of_switch(); }
 
@@ -142,7 +192,7 @@ class Failover final : public Operation {
       log::debug(error.what());
     }
     if (!is_read)
-      report_.warn(found::data_loss, {},
+      report_.warn(kinds::may_skip, {},
                    "__mirrorpid_progress cannot be read, so group offsets may have overtaken records since the plan");
     for (const auto findings = assess(facts_); const auto& finding : findings.all())
       if (assessment::is_about_skipped_input(finding)) report_.findings.add(finding);
@@ -170,7 +220,8 @@ class Failover final : public Operation {
   // A switch reports these itself, once its clients have moved.
   const Finding* find_lack() const {
     const auto& findings = report_.findings.all();
-    const auto lack = std::ranges::find_if(findings, &FindingType::fails_failover, &Finding::type);
+    const auto lack = std::ranges::find_if(
+        findings, [this](const Finding& one) { return one.type->fails_failover && !accepts(*one.type); });
     return lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch() ? nullptr : &*lack;
   }
 
@@ -184,8 +235,8 @@ class Failover final : public Operation {
 
   // What the assessment says about a lost source does not apply.
   void plan_release() {
-    constexpr std::array of_lost_source{&kinds::source_responds, &kinds::reread,     &kinds::leftover,
-                                        &kinds::unlisted,        &kinds::deselected, &kinds::rewind};
+    constexpr std::array of_lost_source{&kinds::source_responds, &kinds::reread, &kinds::leftover, &kinds::unlisted,
+                                        &kinds::deselected,      &kinds::rewind, &kinds::released};
     for (auto& warning : report_.findings.take(Severity::warning))
       if (std::ranges::count(of_lost_source, warning.type) == 0) report_.findings.add(std::move(warning));
     report_.warn(found::data_loss, {},
@@ -241,6 +292,7 @@ class Failover final : public Operation {
   assessment::Facts facts_{request_};
   ConsumerRewinds rewinds_{destination_};
   Topics pending_;
+  Topics taken_over_;  // released ones
   std::vector<Finding> left_out_;
 };
 

@@ -12,8 +12,8 @@ namespace {
 constexpr FindingType stop_consumers{"stop_consumers"};
 constexpr FindingType kept_position{"kept_position", "group {}: "};
 
-Async<> move_group(kafka::Client& destination, kafka::Group group, const std::set<std::string>& copies,
-                   kafka::AdminMode mode, Report& report) {
+Async<> move_group(kafka::Client& destination, kafka::Group group, const StartOffsets& copies, kafka::AdminMode mode,
+                   Report& report) {
   const auto offsets = co_await destination.group_offsets(group);
   std::map<TopicPartition, Async<std::int64_t>> starts;
   for (const auto& entry : *offsets)
@@ -30,17 +30,20 @@ Async<> move_group(kafka::Client& destination, kafka::Group group, const std::se
     if (!refused.empty()) throw kafka::Error(refused.begin()->second);
   }
   const auto is_named = [&](const Finding& one) {
-    return one.is(found::group_before_start) && one.subjects.contains(group.id);
+    return (one.is(found::group_before_start) || one.is(found::before_late_start)) && one.subjects.contains(group.id);
   };
   if (std::ranges::any_of(report.findings.all(), is_named)) co_return;
   const auto& first = *moved.begin();
-  report.warn(found::group_before_start, {group.id},
+  const bool is_before_late_start = std::ranges::any_of(moved, [&](const auto& entry) {
+    return offsets->at(entry.first).offset < copies.at(entry.first.topic).offset(entry.first.partition, 0);
+  });
+  report.warn(is_before_late_start ? found::before_late_start : found::group_before_start, {group.id},
               fmt::format("is at offset {} of {}, and resumes at {}, where the copy begins{}",
                           offsets->at(first.first).offset, to_string(first.first), first.second.offset,
                           moved.size() > 1 ? fmt::format(". So it does in {} more partitions", moved.size() - 1) : ""));
 }
 
-Async<> move_groups(kafka::Client& destination, std::vector<std::string> patterns, std::set<std::string> copies,
+Async<> move_groups(kafka::Client& destination, std::vector<std::string> patterns, StartOffsets copies,
                     kafka::AdminMode mode, Report& report) {
   const bool has_groups = co_await may_have_groups(destination);
   if (!has_groups) co_return;
@@ -71,11 +74,9 @@ std::string position_lines(const kafka::GroupOffsets& offsets, const ConsumerRew
 
 }  // namespace
 
-Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::string> patterns, Topics topics,
+Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::string> patterns, StartOffsets copies,
                               kafka::AdminMode mode, Report& report) {
   if (patterns.empty()) co_return;
-  std::set<std::string> copies;
-  for (const auto& topic : topics) copies.insert(topic.destination_name);
   std::string failure = "a broker does not respond";
   try {
     auto moving = move_groups(destination, std::move(patterns), std::move(copies), mode, report);

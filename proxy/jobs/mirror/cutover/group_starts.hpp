@@ -5,8 +5,9 @@ namespace proxy::cutover {
 
 // With AdminMode::apply, moves the selected groups that are before the log start of a copy to that start, and names
 // them in the report. Their offsets would be out of range, and `auto.offset.reset=latest` would then skip the records
-// that are there. It never throws and takes a few seconds at most, because it must not hold up a failover.
-Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::string> patterns, Topics topics,
+// that are there. One that is before a late start fails the failover. It never throws and takes a few seconds at most,
+// because it must not hold up a failover.
+Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::string> patterns, StartOffsets copies,
                               kafka::AdminMode mode, Report& report);
 
 // A consumer that runs through a failover can keep its position of the lost cluster, and then skips the new records

@@ -47,6 +47,9 @@ void StandIn::start(const Topics& topics, bool is_once) {
   for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
     if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
   config.groups = options.groups;
+  config.has_default_groups = false;
+  if (options.accepts_open_copy) config.accepted.insert("open_copy");
+  if (!is_once) config.linger = {};
   config.copies_only_records = !is_once;
   config.start = {};  // `reverse` copies everything that it has deleted
   // A command line does not say what the mirror's was. A topic that is filled anew risks only time.

@@ -11,6 +11,8 @@ struct Context {
   kafka::Client& source;
   kafka::Client& destination;
   StartMirror start_mirror;
+  // A client without credentials for a source's address that a topic record has. It lives as long as the context.
+  std::function<kafka::Client&(const config::HostPort&)> connect_to = {};
 
   std::string destination_address() const { return to_string(destination.cluster().bootstrap_servers().front()); }
 };
@@ -21,13 +23,14 @@ Async<assessment::Facts> assess_for(Context& context, assessment::Request reques
 
 // Fills in the options that the command was not given from those of a topic's mirror.
 inline void inherit_options(config::Mirror& config, const std::vector<TopicRecord>& records) {
-  const bool has_groups = !config.groups.empty();
+  std::vector<std::string> groups;
   for (const auto& record : records) {
-    for (const auto& pattern : record.mirror.groups)
-      if (!has_groups && std::ranges::count(config.groups, pattern) == 0) config.groups.push_back(pattern);
+    for (const auto& pattern : groups_for(config, record.mirror))
+      if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
     config.acls = config.acls || record.mirror.acls;
     config.quotas = config.quotas || record.mirror.quotas;
   }
+  if (!records.empty()) config.groups = std::move(groups);
 }
 
 struct PromotionOptions {
@@ -43,6 +46,8 @@ std::unique_ptr<Operation> make_failover(Context& context);
 
 // A failover after which the source stays the live topic.
 std::unique_ptr<Operation> make_release(Context& context);
+// Deletes released topics, so that mirrors copy them again.
+std::unique_ptr<Operation> make_discard(Context& context);
 
 // The context's source is the promoted cluster.
 struct ReversalOptions {

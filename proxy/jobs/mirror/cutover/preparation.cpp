@@ -109,7 +109,7 @@ Async<> Preparation::preflight() {
     report_.plan.push_back("copy the remaining records and the offsets of " +
                            count_of(facts_->groups.groups.size(), "group") + ", and compare the log ends");
     if (context_.config.groups.empty())
-      report_.warn(found::no_groups, {}, "no group offsets are copied", "name the groups with --groups");
+      report_.warn(found::no_groups, {}, "no group offsets are copied", "`groups` is empty");
   }
   if (const auto count = moving_.size() + committed_.size(); count > 0 && options_.commits)
     report_.plan.push_back(
@@ -197,8 +197,8 @@ Async<> Preparation::sync() {
   co_await syncing;
   co_await drain_->add_partitions();
   co_await sync_access();
-  co_await drain_->sync_log_starts();
   co_await drain_->presync_groups();
+  co_await drain_->sync_log_starts();
 }
 
 Async<> Preparation::sync_access() {

@@ -131,7 +131,7 @@ class Cancellation final : public Operation {
           found::past_commit, cancelled_.empty() ? Severity::problem : Severity::warning, {name},
           "is past the commit point",
           "To go back, run `reverse` and promote in the other direction. If the applications never moved, "
-          "see \"Failover tests\" in the manual");
+          "delete the topic at the destination, which loses what only it has, and repeat the command");
     if (!cancelled_.empty())
       report_.plan = {"let " + count_of(cancelled_.size(), "topic") +
                       " at the source accept writes again, and resume mirroring"};

@@ -101,7 +101,10 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
     const auto middle = std::max(high - stride, low + (high - low) / 2);
     const auto writer = co_await writer_at(view, middle);
     const bool is_foreign = writer == Writer::application && first != Writer::application;
-    if (is_foreign) report.warn(found::foreign_records, {partition.topic}, "already has records that no mirror wrote");
+    // An adopted topic may have been the live one before.
+    const bool is_inherited = record.is_adopted && middle < offset_of(record.first_ends, partition.partition);
+    if (is_foreign && !is_inherited)
+      report.warn(found::foreign_records, {partition.topic}, "already has records that no mirror wrote");
     if (is_foreign || writer == Writer::seal)
       high = middle;
     else

@@ -45,9 +45,11 @@ bool is_unknown_topic(const kafka::Metadata& cluster, const std::string& topic) 
   return cluster.topic(topic).error == kafka::Code::unknown_topic_or_partition;
 }
 
-// The default bound keeps a service's offsets fresh. A run that ends by itself syncs them when it is done.
-Scheduler::Duration hold_limit(const config::Mirror& config, bool is_once) {
-  return is_once && config.offset_hold == config::Mirror().offset_hold ? config::unbounded_hold : config.offset_hold;
+bool has_promotion(const MirrorClusters& clusters) {
+  return std::ranges::any_of(clusters.records.all(), [&](const auto& entry) {
+    const auto& record = entry.second;
+    return record && record->state == TopicRecord::State::promoting && record->mirror.group == clusters.group;
+  });
 }
 
 }  // namespace
@@ -57,14 +59,15 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       topics_(clusters_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
       assignment_(clusters_, topics_),
       stuck_backfills_(stuck_backfills),
-      barrier_(clusters_, topics_, clusters_.holds_offsets() ? hold_limit(config, setting.is_once) : 0ms),
+      barrier_(clusters_, topics_, clusters_.holds_offsets() ? config.offset_hold : 0ms),
       groups_(clusters_, barrier_),
-      log_starts_(clusters_, barrier_),
+      log_starts_(clusters_, barrier_, groups_),
       access_(clusters_),
       reporter_(clusters_, topics_, assignment_, groups_, barrier_.store()),
       record_task_(clusters_.records.watch()),
       topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)](std::set<std::string> ready) {
         assignment_.update();
+        is_draining_ = has_promotion(clusters_);
         subscribe(std::move(ready));
       })),
       group_task_(groups_.run([this] { return synced_partitions(); })),
@@ -78,6 +81,11 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
   });
   clusters_.is_service = !setting.is_once;
   clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
+  if (clusters_.holds_offsets())
+    clusters_.await_before_connector_offsets([this] { return barrier_.pass_before_connector_offsets(); });
+  clusters_.require_private = [this](const SelectedTopic& topic, kafka::Freshness freshness) {
+    return privacy_.require(topic, freshness);
+  };
 }
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
@@ -174,7 +182,7 @@ Async<> Engine::end_abandoned_backfills() {
 }
 
 Async<MirrorOutcome> Engine::copy_once() {
-  MirrorProgress progress(clusters_, topics_, assignment_, *this);
+  MirrorProgress progress(clusters_, topics_, assignment_, barrier_, *this);
   CatchUp catch_up(progress, *this, clusters_.source);
   const auto result = co_await catch_up.run();
   group_task_ = {};
@@ -184,9 +192,8 @@ Async<MirrorOutcome> Engine::copy_once() {
   auto looking = clusters_.source.retry([this](kafka::Freshness) { return topics_.find_hidden_topics(); });
   co_await looking;
   auto access = access_.sync_now();
-  auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);
-  const bool has_log_starts = co_await pending;
+  const bool has_log_starts = co_await sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   co_await access;
   gap_task_ = {};
   co_await finishes_within(clusters_.scheduler, 10s, review_gaps(3s));
@@ -200,6 +207,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(fmt::format(
         "topics that were promoted or released at the destination ({}) are not copied: exclude them", promoted));
+  if (clusters_.has_hidden_groups && !clusters_.accepts("no_groups")) co_return MirrorOutcome::failed;
   if (!has_groups || !has_log_starts || overtaken != gaps.end()) co_return MirrorOutcome::failed;
   const auto outcome = result.outcome();
   co_return outcome == MirrorOutcome::copied&& groups_.is_held() ? MirrorOutcome::copied_committed : outcome;
@@ -284,6 +292,10 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
     if (gap == Gap::overtaken) status.overtaken_topics.insert(name);
   for (const auto& [name, topic] : list_.lacking())
     if (topic.gap != Gap::overtaken) status.lacking_topics.insert(name);
+  status.deselected_topics = list_.deselected();
+  status.inherited_groups = reporter_.inherited_groups();
+  status.accepted = clusters_.config.accepted;
+  status.has_hidden_groups = clusters_.has_hidden_groups;
   status.is_list_outdated = list_.is_outdated();
   status.has_foreign_member = foreign_members_.exist();
   status.stuck_backfills = stuck_backfills_;
@@ -310,9 +322,10 @@ void Engine::describe_topics(MirrorStatus& status) const {
     status.topics.push_back({name, state, record || state != State::mirroring});
     for (auto one = status.partitions.lower_bound({name, 0});
          record && record->is_copied() && one != status.partitions.end() && one->first.topic == name; ++one)
-      if (one->second.lag() > 0 &&
+      if (one->second.lag() &&
           lacks_first_copy(*record, one->first.partition, one->second.position, one->second.source_end))
         status.topics.back().is_incomplete = true;
+    status.topics.back().may_lack_tombstones = is_a_copy(record) && record->may_lack_tombstones;
     status.topics.back().is_released = record && record->is_released;
     if (state == State::starting) ++status.starting_topics;
     // Without the source, no rebalance revokes the partitions of a promoted topic. Those of a deleted topic take

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/model/instance.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
+#include "proxy/jobs/mirror/access/privacy_check.hpp"
 #include "proxy/jobs/mirror/instance/assignment.hpp"
 #include "proxy/jobs/mirror/instance/foreign_members.hpp"
 #include "proxy/jobs/mirror/instance/reporter.hpp"
@@ -29,6 +30,7 @@ class Engine final : public Instance {
   // A mirror that was stopped copies the latest commits of its partitions.
   Async<bool> finish(MirrorOutcome outcome) override;
   bool finishes_as_owner() const override { return true; }
+  bool is_draining() const override { return is_draining_; }
   MirrorStatus status(const std::string& membership_error) const override;
 
  private:
@@ -53,6 +55,8 @@ class Engine final : public Instance {
   GroupSync groups_;
   LogStartSync log_starts_;
   AccessSync access_;
+  PrivacyCheck privacy_{clusters_, access_};
+  bool is_draining_ = false;
   Reporter reporter_;
   ForeignMembers foreign_members_{clusters_, topics_};
   Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_, list_task_;

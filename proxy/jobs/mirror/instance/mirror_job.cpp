@@ -32,8 +32,6 @@ std::string MirrorJob::group(const std::string& destination_id) const {
 }
 
 std::unique_ptr<Instance> MirrorJob::start(Setting setting) {
-  if (config_.groups.empty())
-    log::info("no consumer group offsets are synced; select groups with --groups or `groups`");
   if (may_write_)
     setting.lease = [may_write = may_write_, lease = std::move(setting.lease)] {
       return may_write() ? lease() : std::nullopt;

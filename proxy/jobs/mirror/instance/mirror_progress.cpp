@@ -34,6 +34,10 @@ Async<std::optional<std::int64_t>> MirrorProgress::position_of(TopicPartition pa
   std::optional<std::int64_t> position;
   if (const auto* status = assignment_.find(partition)) {
     if (status->copy != settings->destination_id) co_return -1;
+    if (status->is_held && status->position < target && barrier_.blocks_connector_offsets())
+      throw FatalError(
+          "it may have Kafka Connect's offsets, so it waits for the other topics, of which one is not copied or has an "
+          "open transaction");
     if (status->state != PartitionStatus::State::stopped && !status->is_stuck) position = status->position;
   } else {
     position = co_await inspect(partition, settings);

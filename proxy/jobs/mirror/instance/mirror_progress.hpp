@@ -9,8 +9,8 @@ namespace proxy {
 class MirrorProgress final : public CatchUp::Subject {
  public:
   MirrorProgress(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment,
-                 const Instance& instance)
-      : clusters_(clusters), topics_(topics), assignment_(assignment), instance_(instance) {}
+                 const CopyBarrier& barrier, const Instance& instance)
+      : clusters_(clusters), topics_(topics), assignment_(assignment), barrier_(barrier), instance_(instance) {}
 
   std::map<std::string, CatchUp::Topic> ready_topics() override;
   bool has_pending_topics(const std::set<std::string>& failed) const override;
@@ -24,6 +24,7 @@ class MirrorProgress final : public CatchUp::Subject {
   MirrorClusters& clusters_;
   const TopicSync& topics_;
   const Assignment& assignment_;
+  const CopyBarrier& barrier_;
   const Instance& instance_;
 };
 

@@ -39,6 +39,7 @@ void Reporter::observe_partitions(bool renews) {
       groups_.is_held() ? groups_.rereads(assignment_.copied()) : std::map<TopicPartition, std::int64_t>();
   const auto missing = groups_.missing_groups(), held = groups_.held_groups();
   const bool is_throttled = clusters_.source.cluster().fetch_pressure() == kafka::FetchPressure::quota;
+  inherited_groups_.clear();
   auto next = partition_reports_.begin();
   assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
     if (next == partition_reports_.end() || next->first != partition) {
@@ -67,6 +68,11 @@ void Reporter::observe_partitions(bool renews) {
       const auto last = stored_.report_of(copy, status.copy).value_or(LastKnown());
       for (const auto& group : last.missing_groups)
         if (!groups_.has_synced(group, copy)) known.missing_groups.insert(group);
+    }
+    for (const auto& group : stored_.inherited_groups(partition)) {
+      if (groups_.has_synced(group, clusters_.at_destination(partition))) continue;
+      known.missing_groups.insert(group);
+      inherited_groups_.insert(group);
     }
     const auto waiting = held.empty() ? held.end() : held.find(clusters_.at_destination(partition));
     known.held_groups = waiting == held.end() ? std::set<std::string>() : waiting->second;

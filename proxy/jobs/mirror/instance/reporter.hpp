@@ -18,6 +18,8 @@ class Reporter {
 
   // Gives open transactions the time at which any instance first saw them.
   void date_transactions(MirrorStatus& status) const;
+  // See GapStore::inherited_groups(). Of all assigned partitions.
+  const std::set<std::string>& inherited_groups() const { return inherited_groups_; }
 
  private:
   struct Report {
@@ -39,6 +41,7 @@ class Reporter {
   Scheduler::Time rebalanced_at_;
   InternalTopic topic_;
   std::map<TopicPartition, Report> partition_reports_;  // by source name
+  std::set<std::string> inherited_groups_;
   std::int64_t observed_at_;
   Scheduler::Time refused_until_;
   log::Limit log_;

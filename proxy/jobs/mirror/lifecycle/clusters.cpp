@@ -110,7 +110,19 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
                write_log,
                mirror.pipelining,
                mirror.origin},
-      subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
+      subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {
+  context_.before_missing_tombstones = [this](const std::string& topic) {
+    return note_missed_tombstones(config.topic_prefix + topic);
+  };
+  context_.allows_pipelining = [this](const std::string& topic, kafka::Leader leader) {
+    return gateways_.allows_pipelining(config.topic_prefix + topic, leader);
+  };
+}
+
+// A command that has the topic has judged this before it took the topic over.
+Async<> MirrorClusters::note_missed_tombstones(std::string copy) {
+  co_await set_missed_tombstones(records, copy, true);
+}
 
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
   return {context_, partition, std::move(settings), std::make_unique<KafkaSource>(*this, partition),
@@ -120,6 +132,8 @@ PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_
 TopicRecord::MirrorOptions MirrorClusters::options() const {
   TopicRecord::MirrorOptions options{group, config.groups, config.acls, config.quotas};
   options.holds_offsets = holds_offsets();
+  options.skips_groups = config.groups.empty();
+  options.accepts_open_copy = accepts("open_copy");
   options.starts_latest = config.start.kind == config::Start::Kind::latest;
   if (config.is_from_file()) options.name = config.name;
   for (const auto& server : config.source.bootstrap_servers) options.source.push_back(to_string(server));

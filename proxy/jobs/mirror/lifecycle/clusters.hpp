@@ -2,6 +2,7 @@
 #include "proxy/base/coalesced.hpp"
 #include "proxy/jobs/copy/model/job.hpp"
 #include "proxy/jobs/copy/reading/kafka_log.hpp"
+#include "proxy/jobs/mirror/lifecycle/gateway_check.hpp"
 #include "proxy/jobs/mirror/lifecycle/topic_records.hpp"
 #include "proxy/jobs/mirror/model/mirror_selection.hpp"
 #include "proxy/kafka/client/client.hpp"
@@ -28,7 +29,11 @@ class MirrorClusters {
   Async<Subscribers> subscribers_of(std::string destination_topic);
   TopicRecord::MirrorOptions options() const;
   bool holds_offsets() const { return config.offset_hold.count() > 0 && !config.groups.empty(); }
+  bool accepts(const char* code) const { return config.accepted.contains(code); }
   void await_before_emptying(std::function<Async<>()> wait) { context_.before_emptying = std::move(wait); }
+  void await_before_connector_offsets(std::function<Async<>()> wait) {
+    context_.before_connector_offsets = std::move(wait);
+  }
   void recognize_purges(decltype(ReplicationContext::was_processed) check) {
     context_.was_processed = std::move(check);
   }
@@ -51,15 +56,20 @@ class MirrorClusters {
   bool is_service = false;              // false: a run that ends by itself
   std::set<std::string> late_topics;    // those that `start` applies to: the source had them when the run began
   std::set<std::string> unheld_topics;  // an earlier run did not hold offsets for them, and nobody has checked them yet
+  bool has_hidden_groups = false;       // see has_hidden_groups()
+  // Of a running mirror. Throws FatalError if records must not be written to the copy, because anybody could read them.
+  std::function<Async<>(const SelectedTopic&, kafka::Freshness)> require_private;
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();
   Async<kafka::Nothing> read_source_merges();
+  Async<> note_missed_tombstones(std::string copy);
 
   TopicRecords source_records_;
   InternalTopic::Table source_merges_;
   Coalesced<kafka::Nothing> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
   Semaphore comparisons_;
+  GatewayCheck gateways_{destination};
   ReplicationContext context_;
   Coalesced<std::shared_ptr<const kafka::Subscription>> subscriptions_;  // of all groups at the destination
 };

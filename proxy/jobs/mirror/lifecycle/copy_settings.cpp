@@ -113,6 +113,10 @@ RetentionRules retention_rules(const std::optional<TopicRecord>& record, const k
           record ? record->start_offsets : std::vector<std::int64_t>()};
 }
 
+bool may_have_connector_offsets(const std::string& topic, const kafka::TopicConfig& source) {
+  return is_compacted(source) && matches({"(?i).*offset.*"}, topic);
+}
+
 TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
                              const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
   TopicSettings settings{topic.id, topic.destination_id, true};
@@ -123,6 +127,7 @@ TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<Top
   settings.batch_size_max = static_cast<std::size_t>(
       std::min(number_of(copy, "max.message.bytes", 1 << 20), number_of(copy, "segment.bytes", INT32_MAX)));
   settings.retention = retention_rules(record, source, copy);
+  settings.may_have_connector_offsets = may_have_connector_offsets(topic.name, source);
   if (!record) return settings;
   settings.source_id = record->source_topic_id;
   settings.is_adopted = record->is_adopted;
@@ -134,6 +139,8 @@ TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<Top
   settings.seed_phase = seed_phase(record->state);
   settings.seed_ends = record->seed_ends;
   settings.reversed_at = record->reversed_at;
+  settings.existed_before = record->existed_before;
+  settings.complete_at = std::max(record->began_at, record->reversed_at.timestamp);
   return settings;
 }
 

@@ -40,6 +40,10 @@ inline constexpr const char* keep_longer_remedy =
 RetentionRules retention_rules(const std::optional<TopicRecord>& record, const kafka::TopicConfig& source,
                                const kafka::TopicConfig& copy);
 
+// Whether this may be the offset.storage.topic of Kafka Connect. Each Connect cluster names its own, so that is a
+// guess. Another topic that passes for one is only delayed.
+bool may_have_connector_offsets(const std::string& topic, const kafka::TopicConfig& source);
+
 // Without a record, the copy is judged by its log alone.
 TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
                              const kafka::TopicConfig& source, const kafka::TopicConfig& copy);

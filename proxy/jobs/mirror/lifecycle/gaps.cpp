@@ -74,6 +74,16 @@ Async<Gaps> GapStore::inherited() {
   co_return selected_gaps({{"", renamed}}, clusters_.config);
 }
 
+std::set<std::string> GapStore::inherited_groups(const TopicPartition& partition) const {
+  if (source_table_.values.empty()) return {};
+  const auto& record = readable_record(clusters_.records.all(), clusters_.config.topic_prefix + partition.topic);
+  if (!record || !record->is_chained) return {};
+  const auto report = parse_report(source_table_.values, report_key(partition), record->source_topic_id);
+  auto groups = report.value_or(LastKnown()).missing_groups;
+  std::erase_if(groups, [this](const std::string& group) { return !matches(clusters_.config.groups, group); });
+  return groups;
+}
+
 GapEntries GapStore::entries() const {
   auto all = parse_gaps(table_.values);
   std::erase_if(all, [this](const auto& one) {

@@ -31,6 +31,8 @@ class GapStore {
   Async<> refresh() { co_await refresh_(); }
   // In a chain, the gaps of the mirror that writes the source.
   Async<Gaps> inherited();
+  // The groups that this mirror selects, and that mirror could not give an offset for the source's partition.
+  std::set<std::string> inherited_groups(const TopicPartition& partition) const;
   // As last read or written.
   GapEntries entries() const;
   std::optional<LastKnown> report_of(const TopicPartition& copy, mapping::TopicId id) const {

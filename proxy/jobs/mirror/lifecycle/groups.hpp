@@ -1,11 +1,23 @@
 #pragma once
+#include "config/types/mirror.hpp"
 #include "proxy/jobs/copy/model/group_selection.hpp"
+#include "proxy/jobs/copy/records/topic_record.hpp"
 
 // Which consumer groups concern a mirror.
 namespace proxy {
 
 // False if the cluster has no offsets topic, which a request about a group would create.
 Async<bool> may_have_groups(kafka::Client& client);
+
+// The patterns of the groups that a command is about, for a topic whose mirror has these options.
+std::vector<std::string> groups_for(const config::Mirror& command, const TopicRecord::MirrorOptions& recorded);
+
+// Whether the default `groups` may miss some. Brokers do not list a group that the principal may not describe.
+Async<bool> has_hidden_groups(const config::Mirror& config, kafka::Client& source);
+inline constexpr const char* hidden_groups_reason =
+    "the mirror may not describe all groups at the source, so it cannot find and sync them";
+inline constexpr const char* hidden_groups_remedy =
+    "Grant it Describe on the group '*', or name the groups with --groups or `groups`.";
 
 // The groups of applications that have members, by the topics that they read.
 struct ActiveGroups {

@@ -34,6 +34,10 @@ void note_lineage(TopicRecord& record, const TopicRecord::Upstream& copy,
   record.upstream_starts = source_record && record.is_chained
                                ? later_offsets(source_record->start_offsets, source_record->upstream_starts)
                                : std::vector<std::int64_t>();
+  record.upstream_ends = source_record && record.is_chained
+                             ? later_offsets(source_record->first_ends, source_record->upstream_ends)
+                             : std::vector<std::int64_t>();
+  if (source_record && record.is_chained && source_record->may_lack_tombstones) record.may_lack_tombstones = true;
   record.ancestors = ancestors_of(source_record);
   std::erase(record.ancestors, copy);
 }

@@ -43,10 +43,11 @@ bool is_in_chain(const TopicRecord& copy, const TopicRecord::Upstream& source,
 std::vector<std::int64_t> beginnings_of(const TopicRecord& record);
 
 // Whether a copy that ends at `end` lacks records that its source had when it began. The source may have lost some
-// since.
+// since. In a chain, the source's own first copy may be unfinished too.
 inline bool lacks_first_copy(const TopicRecord& record, std::int32_t partition, std::int64_t end,
                              std::int64_t source_end) {
-  return end < std::min(source_end, std::max(offset_of(record.first_ends, partition),
+  return end < offset_of(record.upstream_ends, partition) ||
+         end < std::min(source_end, std::max(offset_of(record.first_ends, partition),
                                              offset_of(record.initial_offsets, partition)));
 }
 

@@ -29,13 +29,6 @@ std::string own_min_in_sync(const kafka::TopicConfig& config) {
   return config.overrides.contains(min_in_sync_key) ? config.value(min_in_sync_key) : "";
 }
 
-// The value that applies once the backfill has ended. 0: unknown.
-Async<std::int64_t> real_min_in_sync(kafka::Client& client, std::string topic, std::string own) {
-  kafka::TopicConfig real{{{min_in_sync_key, own}}};
-  if (own.empty()) real.values = co_await client.describe_defaults_at(client.metadata().controller, topic);
-  co_return number_of(real, min_in_sync_key, 0);
-}
-
 bool has_node(const Nodes& nodes, std::int32_t node) {
   return std::ranges::count(nodes, node) > 0;
 }
@@ -130,6 +123,12 @@ Nodes placement_after_backfill(Nodes present, const Nodes& recorded, const Nodes
   return std::ranges::is_permutation(present, recorded) ? recorded : present;
 }
 
+Async<std::int64_t> real_min_in_sync(kafka::Client& client, std::string topic, std::string own) {
+  kafka::TopicConfig real{{{min_in_sync_key, own}}};
+  if (own.empty()) real.values = co_await client.describe_defaults_at(client.metadata().controller, topic);
+  co_return number_of(real, min_in_sync_key, 0);
+}
+
 Async<std::string> restore_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
                                     kafka::SendGuard guard) {
   if (!has_followers(replicas)) co_return "";
@@ -163,7 +162,14 @@ Async<std::string> restore_replicas(kafka::Client& client, std::string topic, To
   }
 
   const auto config = co_await client.describe_config(topic);
-  if (own_min_in_sync(config) != "1" || replicas.min_in_sync == "1") co_return lagging;
+  const auto own = own_min_in_sync(config);
+  if (own != "1" && !own.empty() && replicas.min_in_sync.empty() && lagging.empty()) {
+    // A failover has given the topic the default's value for the meantime.
+    const auto real = co_await real_min_in_sync(client, topic, "");
+    const kafka::ConfigChanges reset{{}, {min_in_sync_key}};
+    if (own == std::to_string(real)) co_await client.alter_config(topic, reset, kafka::AdminMode::apply, guard);
+  }
+  if (own != "1" || replicas.min_in_sync == "1") co_return lagging;
   if (fewest != INT64_MAX) {
     const auto needed = co_await real_min_in_sync(client, topic, replicas.min_in_sync);
     if (needed == 0 || fewest < needed)

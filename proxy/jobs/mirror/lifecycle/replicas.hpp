@@ -30,6 +30,9 @@ std::vector<std::int32_t> placement_after_backfill(std::vector<std::int32_t> pre
                                                    const std::vector<std::int32_t>& recorded,
                                                    const std::vector<std::int32_t>& running, std::int32_t partition);
 
+// The min.insync.replicas that the topic has without its backfill. 0: unknown.
+Async<std::int64_t> real_min_in_sync(kafka::Client& client, std::string topic, std::string own);
+
 inline constexpr const char* lost_replica_remedy =
     "Start the broker with its only replica. If that is gone for good, reassign the partition to running brokers, and "
     "run kafka-leader-election.sh with --election-type unclean for it. It is then empty";

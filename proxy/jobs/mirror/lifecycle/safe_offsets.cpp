@@ -85,7 +85,7 @@ Async<OffsetsByGroup> find_rewinds(kafka::Client& destination, const config::Mir
   std::set<std::string> with_gap, without_gap;
   for (const auto& [name, topic] : list)
     if (topic.is_unawaited()) (topic.gap == Gap::overtaken ? with_gap : without_gap).insert(topic.mirror);
-  std::set<std::string> patterns(config.groups.begin(), config.groups.end());
+  std::set<std::string> patterns;
   StoredRecords copies;  // empty: it has no safe offsets
   for (const auto& [name, topic] : list) {
     const auto& record = readable_record(records, config.topic_prefix + name);
@@ -94,7 +94,7 @@ Async<OffsetsByGroup> find_rewinds(kafka::Client& destination, const config::Mir
     const bool has_none = is_in(without_gap) && is_a_copy(record);
     if (!record || (!has_none && !is_in(with_gap))) continue;
     copies[config.topic_prefix + name] = has_none ? std::nullopt : record;
-    if (config.groups.empty()) patterns.insert(record->mirror.groups.begin(), record->mirror.groups.end());
+    for (auto& pattern : groups_for(config, record->mirror)) patterns.insert(std::move(pattern));
   }
   OffsetsByGroup rewinds;
   if (copies.empty() || patterns.empty()) co_return rewinds;

@@ -17,7 +17,7 @@ ListEntry read_list_entry(const boost::json::value& json) {
   const auto index = std::ranges::find(listed_states, field(json, "state")) - listed_states.begin();
   if (index == std::ssize(listed_states)) throw std::out_of_range("state");
   return {field(json, "mirror"), static_cast<ListEntry::State>(index), field(json, "topic_id"),
-          field<std::int64_t>(json, "timestamp")};
+          field<std::int64_t>(json, "timestamp"), optional_field<bool>(json, "excluded")};
 }
 
 bool has_diverged_partition(const ReportValues& values, const std::string& copy, mapping::TopicId id) {
@@ -80,7 +80,7 @@ TopicList read_topic_list(const ReportValues& values, const StoredRecords& recor
     const bool has_new_copy = record && record->is_copied() && record->destination_topic_id.text() != entry.copy_id &&
                               entry.state != ListEntry::State::deselected;
     list[name] = {entry.mirror.substr(0, entry.mirror.find('/')),
-                  has_new_copy ? ListEntry::State::mirrored : entry.state, entry.timestamp};
+                  has_new_copy ? ListEntry::State::mirrored : entry.state, entry.timestamp, entry.is_excluded};
   }
   for (const auto& [copy, record] : records)
     if (record && record->source_cluster_id == source_id && copy == prefix + record->source_topic)
@@ -97,17 +97,31 @@ TopicList read_topic_list(const ReportValues& values, const StoredRecords& recor
   return list;
 }
 
+std::set<std::string> deselected_copies(const TopicList& list, const StoredRecords& records,
+                                        const kafka::Metadata& destination, const std::string& prefix) {
+  std::set<std::string> names;
+  for (const auto& [name, topic] : list) {
+    if (!topic.is_deselected() || topic.is_excluded) continue;
+    const auto copy = destination.topics.find(prefix + name);
+    if (copy != destination.topics.end() && is_a_copy(record_about(records, copy->first, copy->second.id)))
+      names.insert(name);
+  }
+  return names;
+}
+
 // No topic's name has a slash, so these keys differ from those of the progress reports.
 std::string list_key_prefix(const std::string& source_id, const std::string& prefix) {
   return fmt::format("/topics/{}/{}/", source_id, prefix);
 }
 
 std::string serialize(const ListEntry& entry) {
-  return boost::json::serialize(boost::json::object{{"version", list_version},
-                                                    {"mirror", entry.mirror},
-                                                    {"timestamp", entry.timestamp},
-                                                    {"state", listed_states.at(static_cast<std::size_t>(entry.state))},
-                                                    {"topic_id", entry.copy_id}});
+  boost::json::object json{{"version", list_version},
+                           {"mirror", entry.mirror},
+                           {"timestamp", entry.timestamp},
+                           {"state", listed_states.at(static_cast<std::size_t>(entry.state))},
+                           {"topic_id", entry.copy_id}};
+  if (entry.is_excluded) json["excluded"] = true;
+  return boost::json::serialize(json);
 }
 
 ListEntries parse_list_entries(const ReportValues& values, const std::string& key_prefix) {

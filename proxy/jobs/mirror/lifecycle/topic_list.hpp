@@ -22,9 +22,11 @@ struct ListEntry {
   std::string copy_id = {};  // of the destination topic that the state is about
 
   std::int64_t timestamp = 0;
+  bool is_excluded = false;  // it is deselected by `exclude`, and not by `topics` alone
 
   bool says_the_same(const ListEntry& other) const {
-    return mirror == other.mirror && state == other.state && copy_id == other.copy_id;
+    return mirror == other.mirror && state == other.state && copy_id == other.copy_id &&
+           is_excluded == other.is_excluded;
   }
 };
 using ListEntries = std::map<std::string, ListEntry>;  // by source topic
@@ -34,6 +36,7 @@ struct ListedTopic {
   std::string mirror = {};                     // empty: unknown
   std::optional<ListEntry::State> state = {};  // nothing: no mirror has listed the topic
   std::int64_t timestamp = 0;                  // of the entry
+  bool is_excluded = false;
   std::optional<Gap> gap = {};
   bool has_diverged = false;  // other instances then take a copy of the right length for complete, and record no gap
 
@@ -67,6 +70,11 @@ bool selects(const config::Mirror& config, const std::string& topic);
 // mirror has deselected have no gap, and stay only because groups may have to be rewound in them.
 TopicList read_topic_list(const ReportValues& values, const StoredRecords& records, const std::string& source_id,
                           const config::Mirror& config);
+
+// The copies that their mirror has left behind. Groups may still write to their sources, unless somebody has said
+// otherwise by excluding the topic, or by releasing or deleting the copy.
+std::set<std::string> deselected_copies(const TopicList& list, const StoredRecords& records,
+                                        const kafka::Metadata& destination, const std::string& prefix);
 
 // ---- The stored form
 

@@ -113,6 +113,19 @@ kafka::SendGuard TopicRecords::guard(std::set<std::string> topics) const {
   };
 }
 
+Async<bool> set_missed_tombstones(TopicRecords& records, std::string copy, bool may_lack) {
+  bool is_allowed = co_await records.refresh();
+  while (is_allowed) {
+    const auto record = records.find(copy);
+    if (!record || !record->is_synced() || record->may_lack_tombstones == may_lack) break;
+    auto changed = record;
+    changed->may_lack_tombstones = may_lack;
+    const auto stored = co_await records.replace(copy, record, changed);
+    is_allowed = stored != TopicRecords::Stored::refused;
+  }
+  co_return is_allowed;
+}
+
 const std::optional<TopicRecord>& readable_record(const StoredRecords& records, std::string_view copy) {
   static const std::optional<TopicRecord> none;
   const auto found = records.find(std::string(copy));

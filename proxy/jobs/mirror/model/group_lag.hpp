@@ -29,6 +29,7 @@ class OffsetLag {
     return destination_ < 0 ? 0 : std::max<std::int64_t>(std::min(source_, end) - destination_, 0);
   }
 
+  std::int64_t destination() const { return destination_; }
   bool is_behind() const { return destination_ < source_; }
   bool is_ahead() const { return destination_ > source_; }
 

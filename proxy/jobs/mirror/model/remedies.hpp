@@ -61,7 +61,9 @@ inline constexpr Remedy check_replaced_source{
     "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
     "--from, or exclude the topic.",
     "Check the clusters' addresses in the file. If they are right, exclude the topic.", Deletion::offered};
-inline constexpr Remedy exclude_released{"Exclude it.", "Exclude it.", Deletion::offered};
+inline constexpr Remedy exclude_released{
+    "Exclude it. After a test, discard it with `mirrorpid release --discard`, which loses the test's records.",
+    "Exclude it."};
 inline constexpr Remedy check_foreign_copy{
     "Check --from, or let a mirror from this source take it over.",
     "Check the clusters' addresses in the file, or wait for the instances to take it over."};
@@ -76,8 +78,7 @@ inline constexpr Remedy make_copy{
     "To make it a copy, run `mirrorpid reverse`: with this file if a switch has fenced it, and otherwise "
     "for this topic alone, with --to this destination and --from the other cluster."};
 inline constexpr Remedy prepare_failback{
-    "If that was a test, see \"Failover tests\" in the manual. If its applications have moved, prepare a failback: "
-    "run "
+    "If its applications have not moved, see \"Undoing a promotion\" in the manual. Otherwise prepare a failback: run "
     "`mirrorpid reverse` with --from and --to swapped, or with the same --config.",
     "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it. The standby may "
     "have the last copy of some records. Only if nobody needs them, delete the topic at the standby and run "
@@ -113,8 +114,8 @@ inline constexpr Remedy finish_prepared{
     "--commit finishes it.",
     cancel_by_hand};
 inline constexpr Remedy sync_groups{
-    "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with members at the "
-    "destination.",
+    "Run `mirrorpid mirror`. It skips stopped partitions, and groups with members or commits of their own at the "
+    "destination. To sync such a group again, delete it there.",
     instances_mirror_it};
 inline constexpr Remedy avoid_share_group{"Upgrade it, or leave the group out of --groups.",
                                           "A switch cannot move a share group: stop its consumers and delete it."};

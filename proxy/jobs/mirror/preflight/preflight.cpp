@@ -190,6 +190,7 @@ class MirrorCheck {
           standing == assessment::Standing::returning || standing == assessment::Standing::original)
         returning_.insert(topic.topic.name);
     for (auto finding : findings.all()) {
+      if (finding.is(assessment::kinds::groups_hidden)) report_.findings.add(finding);
       for (const auto& subject : std::exchange(finding.subjects, {})) {
         finding.subjects = {subject};
         report_.findings.add(finding);
@@ -252,7 +253,7 @@ class MirrorCheck {
   Async<> check_groups() {
     const auto listing = co_await source_.client.list_groups();
     for (const auto& error : listing.errors) report_.add_error(error, problem, error.what());
-    auto unmatched = config_.groups;
+    auto unmatched = config_.has_default_groups ? std::vector<std::string>() : config_.groups;
     std::vector<Async<>> checks;
     for (const auto& group : listing.groups) {
       const bool is_mirror = group.id.starts_with(mirror_group_prefix) || group.id == config_.group;

@@ -9,7 +9,6 @@ namespace {
 constexpr std::int64_t markers_per_round = 100'000;
 constexpr std::int64_t padding_batches_per_round = 200;
 constexpr std::int64_t unqueued_padding_max = 10'000;
-constexpr std::int64_t quick_markers_max = 1'000'000;  // under a minute
 
 // Compressing each batch would take longer than writing it.
 const std::vector<std::byte>& full_batch(std::int32_t count) {
@@ -56,8 +55,8 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
   const auto start = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::log_start);
   // A compacted topic refuses padding. Its copy has the delete policy only until it reaches the initial offset.
   const bool is_emptied = start >= from || (may_empty && source_start - from > unqueued_padding_max);
-  const bool can_pad =
-      !settings.is_destination_compacted && (from < initial || (is_emptied && !settings.is_source_compacted));
+  const bool can_pad = !settings.is_destination_compacted &&
+                       (from < initial ? !settings.existed_before : is_emptied && !settings.is_source_compacted);
   auto subscribers = Subscribers::none;
   const std::int64_t count_max = padding_count_max(settings.batch_size_max);
   Semaphore::Permit permit;

@@ -3,6 +3,8 @@
 
 namespace proxy {
 
+inline constexpr std::int64_t quick_markers_max = 1'000'000;  // under a minute
+
 // Writes markers from the writer's end up to `to`.
 Async<> fill_with_markers(DestinationWriter& writer, std::int64_t to);
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/source_reader.hpp"
 #include "proxy/jobs/mirror/replication/gap_filler.hpp"
@@ -57,6 +58,7 @@ Async<PartitionReplicator::State> PartitionReplicator::run(State state) {
     case State::copying: return copy();
     case State::skipping_deleted: return skip_deleted();
     case State::awaiting_seed_phase: return await_seed_phase();
+    case State::awaiting_outputs: return await_outputs();
     case State::backing_off: return pause(progress_.failing_for() < 3s ? 100ms : 1000ms);
     case State::blocked: return pause(3s);
     case State::stopped: break;
@@ -180,6 +182,7 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   if (tail_.source_epoch.offset > last_sent_.offset) last_sent_ = tail_.source_epoch;
   id_.take_over(end.producers, end.offset);
   logs_.emplace(logs);
+  outputs_arrived_for_ = 0;  // the source may have been truncated
   if (end.offset != status().position) refusals_.moved();
   progress_.recovered(end.offset, tail_);
   co_return State::awaiting_lease;
@@ -220,6 +223,7 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
       if (writer_->is_idle() && !writer_->is_holding())
         throw;  // otherwise it is thrown again after the records before it are written
     }
+    if (slice && writer_->end() >= released_end()) co_return State::awaiting_outputs;
     if (slice) {
       const auto resume_at = co_await write_slice(std::move(*slice));
       if (!resume_at) continue;
@@ -239,12 +243,15 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
 }
 
 // A batch that is misplaced into a gap that compaction left would pass for a record that was removed since.
-DestinationWriter::Path PartitionReplicator::choose_path(const WritePlan& plan, const Write& write) {
+bool PartitionReplicator::needs_pipelining(const WritePlan& plan, const Write& write) const {
+  const bool is_needed = link_.settings->backfilled.contains(link_.name.partition) ||
+                         pace_.needs_pipelining(status().source_stable - write.from);
+  return link_.context.may_pipeline && is_needed && !plan.has_compaction_gaps() && write_limit() == INT64_MAX;
+}
+
+DestinationWriter::Path PartitionReplicator::begin_pipelined(const Write& write) {
   using enum DestinationWriter::Path;
   const bool is_backfilled = link_.settings->backfilled.contains(link_.name.partition);
-  const bool is_needed = is_backfilled || pace_.needs_pipelining(status().source_stable - write.from);
-  if (!link_.context.may_pipeline || !is_needed || plan.has_compaction_gaps() || write_limit() != INT64_MAX)
-    return replicated;
   if (!last_pipelined_ && !is_backfilled)
     link_.context.log(log::Level::info, "pipelining holes, because the partition would fall behind",
                       {{"partition", to_string(link_.name)}});
@@ -256,12 +263,16 @@ DestinationWriter::Path PartitionReplicator::choose_path(const WritePlan& plan, 
 
 // Ends early at the write limit or at a hole that takes several requests, and then returns the offset to resume at.
 Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice slice) {
-  const auto limit = write_limit();
+  const auto limit = std::min(write_limit(), released_end());
   const bool is_seeding = link_.settings->seed_phase == SeedPhase::writing;
   WritePlan plan(slice, link_.settings->batch_size_max,
                  is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit);
-  if (plan.has_compaction_gaps())
-    progress_.met_compaction_gap("Run `mirrorpid verify` to find them. " + recopy_advice(*link_.settings));
+  if (plan.has_compaction_gaps() && progress_.is_too_late_for_tombstones()) {
+    // First, because nothing shows it once the copy has passed the gap.
+    if (link_.context.before_missing_tombstones) co_await link_.context.before_missing_tombstones(link_.name.topic);
+    progress_.met_compaction_gap("The standby is not Ready until `mirrorpid verify` passes. " +
+                                 recopy_advice(*link_.settings));
+  }
   for (auto write = plan.next(); write; write = plan.next()) {
     progress_.sending(*write);
     const auto previous = last_sent_;
@@ -269,7 +280,10 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
     if (write->kind == Write::Kind::markers && write->to - write->from > DestinationWriter::markers_max)
       co_return write->to;
     try {
-      const auto path = choose_path(plan, *write);
+      bool pipelines = needs_pipelining(plan, *write);
+      if (pipelines && link_.context.allows_pipelining)
+        pipelines = co_await link_.context.allows_pipelining(link_.name.topic, logs_->destination.leader);
+      const auto path = pipelines ? begin_pipelined(*write) : DestinationWriter::Path::replicated;
       co_await writer_->send(std::move(*write), path);
     } catch (const std::exception&) {
       last_sent_ = previous;  // send() throws only before it sends
@@ -346,8 +360,24 @@ Async<PartitionReplicator::State> PartitionReplicator::await_seed_phase() {
   co_return State::copying;
 }
 
+std::int64_t PartitionReplicator::released_end() const {
+  const bool waits = link_.settings->may_have_connector_offsets && link_.context.before_connector_offsets;
+  return waits ? outputs_arrived_for_ : INT64_MAX;
+}
+
+// The records are read again afterwards, because the other partitions may need their memory meanwhile.
+Async<PartitionReplicator::State> PartitionReplicator::await_outputs() {
+  const auto end = status().source_stable;
+  co_await writer_->flush();
+  progress_.set_held(true);
+  const Finally release([this] { progress_.set_held(false); });
+  co_await link_.context.before_connector_offsets();
+  outputs_arrived_for_ = end;
+  co_return State::copying;
+}
+
 Bottleneck PartitionReplicator::waiting_for() const {
-  if (!writer_ || writer_->end() >= write_limit()) return Bottleneck::none;
+  if (!writer_ || status().is_held || writer_->end() >= write_limit()) return Bottleneck::none;
   if (writer_->is_writing_markers() || (!writer_->is_idle() && pace_.is_limited_by_holes())) return Bottleneck::markers;
   const auto first = link_.settings->first_offset(link_.name.partition, tail_.source_start);
   return !writer_->is_idle() || writer_->end() < first ? Bottleneck::destination : Bottleneck::link;

@@ -9,7 +9,7 @@ namespace proxy {
 
 // Replicates one partition while this instance owns it: the same records at the same offsets, each once.
 //
-//   recovering -> awaiting_lease -> copying <-> skipping_deleted, awaiting_seed_phase
+//   recovering -> awaiting_lease -> copying <-> skipping_deleted, awaiting_seed_phase, awaiting_outputs
 //        ^                             |
 //        +-- backing_off, blocked <----+----> stopped            (from any state, on an error)
 //
@@ -39,6 +39,7 @@ class PartitionReplicator {
     copying,
     skipping_deleted,
     awaiting_seed_phase,
+    awaiting_outputs,
     backing_off,
     blocked,
     stopped
@@ -59,12 +60,16 @@ class PartitionReplicator {
   Async<State> copy();
   Async<State> skip_deleted();
   Async<State> await_seed_phase();
+  Async<State> await_outputs();
   Async<State> pause(Scheduler::Duration duration);
   State handle(const std::exception_ptr& error, bool was_filling);
   State handle(const kafka::Error& error, bool was_filling);
 
   std::int64_t write_limit() const { return link_.settings->write_limit(link_.name.partition); }
-  DestinationWriter::Path choose_path(const WritePlan& plan, const Write& write);
+  // The offset before which the records of Kafka Connect's offsets may be written. Other topics have no such limit.
+  std::int64_t released_end() const;
+  bool needs_pipelining(const WritePlan& plan, const Write& write) const;
+  DestinationWriter::Path begin_pipelined(const Write& write);
   const char* misplacement_risk() const;
   Async<std::optional<std::int64_t>> write_slice(LogSlice slice);
   Async<> check_idle_logs();
@@ -92,6 +97,7 @@ class PartitionReplicator {
   // Set by each recovery.
   std::optional<LogPair> logs_;
   Tail tail_;
+  std::int64_t outputs_arrived_for_ = 0;  // see released_end()
   std::optional<DestinationWriter> writer_;
 
   Async<> measuring_, task_, watcher_;

@@ -28,6 +28,18 @@ Async<std::optional<std::int64_t>> try_offset(kafka::Client& client, TopicPartit
   }
 }
 
+// With acks=1, a record is acknowledged before the high watermark passes it.
+Async<std::optional<std::int64_t>> try_log_end(kafka::Client& client, TopicPartition partition) {
+  try {
+    const auto leader = co_await client.leader(partition, kafka::Freshness::cached);
+    const auto end = co_await client.epoch_end(partition, leader, leader.epoch);
+    if (end.offset >= 0) co_return end.offset;
+  } catch (const kafka::Error& error) {
+    log::debug(error.what());
+  }
+  co_return std::nullopt;
+}
+
 bool is_offline_at(const kafka::Client& client, const TopicPartition& partition) {
   const auto& metadata = client.metadata();
   const auto topic = metadata.topics.find(partition.topic);
@@ -57,10 +69,10 @@ Async<> CopyBarrier::pass() {
   if (limit_ > 0s) co_await passing_();
 }
 
-Async<> CopyBarrier::pass_before_emptying() {
+Async<> CopyBarrier::pass_and_record(Coalesced<kafka::Nothing>& wait) {
   for (; limit_ > 0s; co_await clusters_.scheduler.sleep(1s)) {
     try {
-      co_await emptying_();
+      co_await wait();
       co_return;
     } catch (const std::runtime_error& error) {
       log::debug(error.what());
@@ -83,6 +95,7 @@ bool CopyBarrier::waits_for_transaction() const {
 Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
   const Finally forget([&] {
     if (wait == Wait::offsets) holders_.clear();
+    if (wait == Wait::connector_offsets) blocks_connector_offsets_ = false;
   });
   if (wait == Wait::offsets) {
     began_at_ = clusters_.scheduler.timestamp();
@@ -105,7 +118,10 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
     missing->merge(unawaited);
   }
   missing->insert(inherited.begin(), inherited.end());
-  if (wait == Wait::emptying)
+  if (wait == Wait::connector_offsets)  // these waits are frequent, and each would add an entry
+    for (const auto& [name, gap] : gaps())
+      if (gap == Gap::overtaken) missing->erase(name);
+  if (wait != Wait::offsets)
     co_await store_.replace(before, *missing);
   else if (missing->empty() && before.empty())
     unrecorded_.reset();
@@ -176,11 +192,13 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
   for (const auto& topic : topics)
     for (std::int32_t index = 0; index < topic.partitions; ++index)
       awaited.push_back({.partition = {topic.name, index}, .source_id = topic.id, .movable_at = scheduler.now()});
-  Gaps missing, purged;
+  Gaps missing, purged, emptied;
   const auto began_at = scheduler.now();
   for (auto pause = 50ms;; pause = std::min(2 * pause, 800ms)) {
-    std::erase_if(awaited, [this](const Awaited& one) {
-      return topics_.find(one.partition.topic).state == AwaitedTopics::Topic::State::not_mirrored;
+    std::erase_if(awaited, [&](const Awaited& one) {
+      const auto topic = topics_.find(one.partition.topic);
+      return topic.state == AwaitedTopics::Topic::State::not_mirrored ||
+             (wait == Wait::connector_offsets && topic.settings && topic.settings->may_have_connector_offsets);
     });
     // The copies are read before the source, because a copy's end also advances over records that the source has
     // purged. In this order, such records were purged before the watermarks are read, so their output lies below the
@@ -195,7 +213,10 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
       co_await finishes_within(scheduler, 2s, std::move(looking));
     }
     std::erase_if(awaited, [&](const Awaited& one) {
-      if (one.was_purged && wait == Wait::emptying) return true;
+      if (one.was_purged && wait == Wait::emptying) {
+        emptied[one.partition.topic] = Gap::overtaken;
+        return true;
+      }
       if (one.has_arrived && one.was_purged) purged[one.partition.topic] = Gap::overtaken;
       if (one.has_arrived && wait != Wait::review) overtaken_.erase(one.partition);
       if (one.has_arrived) return true;
@@ -211,26 +232,29 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
     });
     if (awaited.empty() && !is_late && !purged.empty()) co_return std::nullopt;
     if (awaited.empty()) break;
-    if (wait == Wait::offsets && scheduler.now() > began_at + 1s) {
+    if ((wait == Wait::offsets || wait == Wait::connector_offsets) && scheduler.now() > began_at + 1s) {
       looking = look_at_all(awaited, [this](Awaited& one) { return look_for_transaction(one); });
       co_await looking;
     }
     if (wait == Wait::offsets) report_holds(awaited);
+    if (wait == Wait::connector_offsets) note_obstacles(awaited, began_at);
     co_await scheduler.sleep(pause);
   }
   missing.merge(purged);
+  // One of them may have the output of what the other is about to lose.
+  if (emptied.size() > 1) missing.merge(emptied);
   co_return missing;
 }
 
 // A busy partition is never level with its source, so its lag is the time that it takes to reach a missed watermark.
 bool CopyBarrier::is_overdue(const Awaited& one) {
   const auto now = clusters_.scheduler.now();
+  if (limit_ >= config::unbounded_hold) return false;
   const auto missed = overtaken_.find(one.partition);
   if (missed == overtaken_.end()) return now >= one.movable_at + halt_patience;
   const auto watermark = missed->second.watermark;
   const auto read_at = missed->second.read_at;
-  if (one.is_halted || (one.copied < watermark && watermark <= one.watermark && limit_ < config::unbounded_hold))
-    return true;
+  if (one.is_halted || (one.copied < watermark && watermark <= one.watermark)) return true;
   overtaken_.erase(missed);
   return now > read_at + limit_;
 }
@@ -270,7 +294,7 @@ Async<> CopyBarrier::look_at_source(Awaited& one) {
   const bool may_be_purged = settings && settings->is_purged_by_applications();
   Async<std::optional<std::int64_t>> listing;
   if (may_be_purged) listing = try_offset(clusters_.source, one.partition, OffsetSpec::log_start);
-  const auto end = co_await try_offset(clusters_.source, one.partition, OffsetSpec::high_watermark);
+  const auto end = co_await try_log_end(clusters_.source, one.partition);
   if (end) one.watermark = std::min(*end, one.watermark.value_or(*end));
   one.has_arrived = end && one.copied >= one.watermark && one.copied <= end;
   one.is_halted = one.is_halted || (end ? one.copied > end : is_offline_at(clusters_.source, one.partition));
@@ -290,6 +314,13 @@ Async<> CopyBarrier::look_for_transaction(Awaited& one) {
   if (one.is_halted) co_return;
   const auto stable = co_await try_offset(clusters_.source, one.partition, OffsetSpec::last_stable);
   if (stable && one.copied >= stable && stable < one.watermark) saw_transaction_at_ = clusters_.scheduler.now();
+}
+
+void CopyBarrier::note_obstacles(const std::vector<Awaited>& awaited, Scheduler::Time began_at) {
+  const auto now = clusters_.scheduler.now();
+  const auto is_halted = [now](const Awaited& one) { return now >= one.movable_at + halt_patience; };
+  blocks_connector_offsets_ =
+      std::ranges::any_of(awaited, is_halted) || (now >= began_at + halt_patience && saw_transaction_at_ > now - 1s);
 }
 
 void CopyBarrier::report_holds(const std::vector<Awaited>& awaited) {

@@ -28,7 +28,7 @@ class AwaitedTopics {
 // processed input, as in the repartition topics of Kafka Streams. The log end offsets at the destination say what has
 // arrived, so it does not matter which instance copies a partition.
 //
-// A partition that cannot advance, or has exceeded the limit, is overtaken. It holds nothing until it lags by less than
+// With a limit, a partition that exceeds it or cannot advance is overtaken. It holds nothing until it lags by less than
 // the limit again, and its topic is recorded as a gap.
 class CopyBarrier {
  public:
@@ -40,8 +40,12 @@ class CopyBarrier {
   // Call it after pass(), before an offset or a log start advances. It records what that has not waited for, or throws.
   Async<> record_overtaken();
   // Both for a copy that is to be emptied, because the source has purged records that it still lacks. Such copies
-  // do not wait for each other. It does not throw.
-  Async<> pass_before_emptying();
+  // do not wait for each other, so they are recorded as gaps if there are several. It does not throw.
+  Async<> pass_before_emptying() { return pass_and_record(emptying_); }
+  // The same for the records of a topic with Kafka Connect's offsets. Such topics need not wait for each other.
+  Async<> pass_before_connector_offsets() { return pass_and_record(connector_passing_); }
+  // Whether those have long been waiting for an open transaction, or for a partition that cannot advance.
+  bool blocks_connector_offsets() const { return blocks_connector_offsets_; }
   // Each wait ends with this, which records the topics that it has not waited for, and returns their gaps.
   void end_waits_with(std::function<Async<Gaps>()> record_unawaited) {
     record_unawaited_ = std::move(record_unawaited);
@@ -60,7 +64,7 @@ class CopyBarrier {
   bool waits_for_transaction() const;
 
  private:
-  enum class Wait { offsets, emptying, review };
+  enum class Wait { offsets, emptying, connector_offsets, review };
 
   struct Awaited {
     TopicPartition partition;  // at the source
@@ -83,6 +87,7 @@ class CopyBarrier {
     Gaps gaps;
   };
 
+  Async<> pass_and_record(Coalesced<kafka::Nothing>& wait);
   Async<kafka::Nothing> run(Wait wait);
   Async<kafka::Nothing> record();
   // Returns the topics that have not arrived. Nothing: records were purged meanwhile, whose output may lie behind the
@@ -96,6 +101,7 @@ class CopyBarrier {
   Async<> look_for_output(Awaited& one);
   Async<> look_for_transaction(Awaited& one);
   Async<> try_to_store_safe_offsets();
+  void note_obstacles(const std::vector<Awaited>& awaited, Scheduler::Time began_at);
   void report_holds(const std::vector<Awaited>& awaited);
 
   MirrorClusters& clusters_;
@@ -109,7 +115,10 @@ class CopyBarrier {
   std::vector<TopicPartition> holders_;
   std::optional<Scheduler::Time> saw_transaction_at_;
   std::function<Async<Gaps>()> record_unawaited_;
+  bool blocks_connector_offsets_ = false;
   Coalesced<kafka::Nothing> passing_, emptying_;
+  Coalesced<kafka::Nothing> connector_passing_{clusters_.scheduler, [this] { return run(Wait::connector_offsets); },
+                                               std::chrono::milliseconds(200)};
   Coalesced<kafka::Nothing> recording_{clusters_.scheduler, [this] { return record(); }};
 };
 

@@ -15,17 +15,24 @@ constexpr auto interval = 3s;
 constexpr auto check_interval = 15s;   // of the destination, for a group that does not move
 constexpr auto renewal_interval = 1h;  // brokers expire the offsets of a group without members
 
-}  // namespace
-
-std::string group_journal_key(const std::string& group, const TopicPartition& partition) {
-  return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
+// Whether a mirror has committed the destination's offset. Its commits have no leader epoch, but neither have those of
+// some clients and tools.
+bool is_journaled(const OffsetState& state, const JournalEntries& entries) {
+  const auto offset = state.destination->offset;
+  if (state.destination->leader_epoch >= 0) return false;
+  if (entries.synced && entries.synced->has(offset)) return true;
+  if (entries.left) return false;
+  if (!entries.synced) return offset == state.source.offset;
+  // An entry without a time can be from a release that stored it after the commit, and was killed in between.
+  return entries.synced->timestamp == 0 && offset > entries.synced->offset && offset <= state.source.offset;
 }
+
+}  // namespace
 
 GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier& barrier)
     : clusters_(clusters),
       barrier_(barrier),
       journal_(journal_topic(clusters.destination)),
-      journal_table_(clusters.scheduler, [this] { return read_journal(); }),
       tasks_(clusters.scheduler) {}
 
 Async<> GroupSync::run(std::function<CopiedPartitions()> copied) {
@@ -65,7 +72,8 @@ void GroupSync::note_listed(const std::vector<kafka::Group>& groups) {
       memory->listed_at = now;
     }
     const auto is_match = [&](const kafka::Group& group) { return matches({pattern}, group.id); };
-    if (checked_patterns_.insert(pattern).second && std::ranges::none_of(groups, is_match))
+    if (checked_patterns_.insert(pattern).second && std::ranges::none_of(groups, is_match) &&
+        !clusters_.config.has_default_groups)
       clusters_.warn("the source lists no group that matches " + pattern);
   }
   // A group is missing from the listing while its coordinator moves, so it is still synced for a while.
@@ -80,6 +88,7 @@ Async<> GroupSync::start_round(Snapshot copied, kafka::Freshness metadata_age) {
   if (metadata_age == kafka::Freshness::refreshed) co_await clusters_.source.refresh_metadata();
   const auto listing = co_await clusters_.source.list_groups();
   note_listed(listing.groups);
+  has_listed_ = true;
   for (const auto& entry : memories_)
     tasks_.start("group " + entry.first, [&] { return sync(entry.second->group, copied, entry.second); });
   tasks_.sweep();
@@ -162,11 +171,36 @@ bool GroupSync::has_synced(const std::string& group, const TopicPartition& copy)
   return memories_.contains(group) && memories_.at(group)->synced.contains(copy);
 }
 
+std::optional<std::int64_t> GroupSync::lowest_offset(const TopicPartition& partition, std::int64_t from,
+                                                     std::int64_t to) const {
+  if (!has_listed_ && !clusters_.config.groups.empty()) return from;
+  const auto copy = clusters_.at_destination(partition);
+  std::optional<std::int64_t> lowest;
+  for (const auto& [name, memory] : memories_) {
+    if (!memory->surveyed || !memory->surveyed->contains(partition)) return from;
+    const auto lag = memory->lags.find(copy);
+    const auto offset = lag == memory->lags.end() ? -1 : lag->second.destination();
+    if (offset >= from && offset < lowest.value_or(to)) lowest = offset;
+  }
+  return lowest;
+}
+
+std::map<std::string, OffsetAction> GroupSync::left_groups() const {
+  std::map<std::string, OffsetAction> all;
+  for (const auto& [name, memory] : memories_)
+    for (const auto& [partition, action] : memory->left)
+      if (!all.contains(name) || action == OffsetAction::leave_ahead) all[name] = action;
+  return all;
+}
+
 Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
   const Finally publish([&memory] { memory->update_status(); });
   try {
     co_await sync_offsets(group, *copied, *memory);
+    memory->surveyed = copied;
   } catch (const kafka::Error& error) {
+    for (const auto& [partition, lag] : memory->lags)
+      if (lag.destination() < 0 && !error.is_retriable()) memory->missing.insert(partition);
     const auto code = error.code();
     if (code == Code::unknown_member_id || code == Code::non_empty_group)
       warn_once(*memory, "group " + group.id + " has members at the destination, so its offsets are not synced");
@@ -205,10 +239,15 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     const auto synced = memory.synced.find(partition);
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
     has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.allowed().metadata;
-    state.reversed_at = offset_of(copy->second.settings->reversed_at.offsets, partition.partition);
+    if (const auto& reversal = copy->second.settings->reversed_at; reversal != Cutover())
+      state.reversed_at = offset_of(reversal.offsets, partition.partition);
+    state.may_read_copy = !clusters_.config.is_of_switch();
     memory.lags[partition].saw_source(reachable, now);
     states.emplace(std::move(partition), std::move(state));
   }
+  co_await note_expired(group.id, *source, memory);
+  std::erase_if(memory.left, [&](const auto& entry) { return !states.contains(entry.first); });
+  std::erase_if(memory.noted_as_left, [&](const auto& entry) { return !states.contains(entry.first); });
   std::erase_if(memory.synced, [&](const auto& entry) { return !states.contains(entry.first); });
   std::erase_if(memory.lags, [&](const auto& entry) { return !states.contains(entry.first); });
   std::erase_if(memory.missing, [&](const auto& partition) { return !states.contains(partition); });
@@ -231,16 +270,16 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
 // Until the barrier releases an offset, what was last synced stays and is renewed, unless the group was reset. A group
 // that has none gets none, because any other offset would make it skip input, or read what it has chosen not to.
 Async<> GroupSync::keep_unreleased(const std::string& group, States& states, Memory& memory) {
-  std::shared_ptr<InternalTopic::Table> table;
+  bool has_read_journal = false;
   std::set<TopicPartition> missing;
   for (auto& entry : states) {
     auto& state = entry.second;
     if (state.released) continue;
     if (!state.destination && !state.synced && !memory.missing.contains(entry.first)) {
       // An idle group's offset may have expired at the destination while no mirror ran.
-      if (!table) table = co_await journal_table_();
-      const auto found = table->values.find(group_journal_key(group, entry.first));
-      if (found != table->values.end() && found->second == std::to_string(state.source.offset)) {
+      if (!std::exchange(has_read_journal, true)) co_await read_journal_();
+      const auto synced = find_entries(journal_table_.values, group, entry.first).synced;
+      if (synced && synced->offset == state.source.offset) {
         state.synced = state.source.offset;
         memory.synced[entry.first] = state.source;
       }
@@ -297,64 +336,81 @@ Async<> GroupSync::release(std::shared_ptr<const kafka::GroupOffsets> source, Me
 }
 
 Async<> GroupSync::consult_journal(const std::string& group, States& states, Memory& memory) {
-  std::shared_ptr<InternalTopic::Table> table;
-  for (auto& entry : states) {
-    auto& state = entry.second;
-    if (decide(state) != OffsetAction::leave_ahead || memory.left.contains(entry.first)) continue;
-    if (!table) table = co_await journal_table_();
-    const auto found = table->values.find(group_journal_key(group, entry.first));
-    if (found != table->values.end() && found->second == std::to_string(state.destination->offset)) {
-      state.synced = state.destination->offset;
-      memory.synced[entry.first] = *state.destination;
-    }
+  if (std::ranges::none_of(states, [](const auto& entry) { return entry.second.needs_journal(); })) co_return;
+  co_await read_journal_();
+  for (auto& [partition, state] : states) {
+    if (!state.needs_journal()) continue;
+    // A mirror without the journal cannot tell, and must go on after a restart.
+    const bool may_be_synced = !journal_.refusal().empty() && state.destination->leader_epoch < 0 && !state.synced &&
+                               state.destination->offset <= state.source.offset;
+    if (!may_be_synced && !is_journaled(state, find_entries(journal_table_.values, group, partition))) continue;
+    state.synced = state.destination->offset;
+    memory.synced[partition] = *state.destination;
+    memory.next_renewal = {};  // the entry may be missing or old
   }
 }
 
-Async<std::shared_ptr<InternalTopic::Table>> GroupSync::read_journal() {
-  const auto table = std::make_shared<InternalTopic::Table>();
-  co_await journal_.update(*table);
-  co_return table;
+// A failover would otherwise miss the offset, if somebody has deleted it in both clusters.
+Async<> GroupSync::note_expired(const std::string& group, const kafka::GroupOffsets& source, Memory& memory) {
+  Async<bool> journaled;
+  for (const auto& [copy, committed] : memory.synced)
+    if (!source.contains({copy.topic.substr(clusters_.config.topic_prefix.size()), copy.partition}))
+      journaled = journal_.put(synced_key(group, copy), serialize(JournalEntry{committed.offset}));
+  if (!journaled.is_done()) co_await journaled;
 }
 
 Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory& memory) {
   const bool renews = clusters_.scheduler.now() >= memory.next_renewal;
+  const auto now = clusters_.scheduler.timestamp();
   kafka::GroupOffsets commits, synced;
-  std::set<TopicPartition> left;
-  for (const auto& entry : states) {
-    const auto& state = entry.second;
+  std::map<TopicPartition, OffsetAction> left;
+  std::map<TopicPartition, std::int64_t> noted_as_left;
+  Async<bool> journaled;  // one flush takes all of them
+  for (const auto& [partition, state] : states) {
     const auto action = decide(state);
     const kafka::CommittedOffset target{state.target(), state.allowed().metadata};
-    if (action == OffsetAction::commit) {
-      commits[entry.first] = synced[entry.first] = target;
-    } else if (action != OffsetAction::none) {
-      if (memory.left.empty() && left.empty())
-        clusters_.warn(
-            fmt::format("group {} has committed at the destination, so its offset for {} stays at {}; the "
-                        "source has {}. To sync it again, delete the group at the destination",
-                        group.id, to_string(entry.first), state.destination->offset, state.source.offset));
-      left.insert(entry.first);
-    } else if (state.destination->offset == target.offset) {
-      if (renews || state.synced != target.offset) synced[entry.first] = target;
-      // Altering a share group would discard its delivery state, and its offsets do not expire.
-      if (renews && state.destination->leader_epoch < 0 && group.type != kafka::GroupType::share)
-        commits[entry.first] = target;
+    const bool is_level =
+        action == OffsetAction::none && state.destination->offset == target.offset && !state.reads_copy();
+    if (action == OffsetAction::commit || (is_level && (renews || state.synced != target.offset))) {
+      synced[partition] = target;
+      const auto previous = state.destination && !state.is_own_commit() ? state.destination->offset : -1;
+      journaled = journal_.put(synced_key(group.id, partition), serialize(JournalEntry{target.offset, previous, now}));
     }
+    // Altering a share group would discard its delivery state, and its offsets do not expire.
+    const bool is_renewed =
+        is_level && renews && state.destination->leader_epoch < 0 && group.type != kafka::GroupType::share;
+    if (action == OffsetAction::commit || is_renewed) commits[partition] = target;
+    if (action != OffsetAction::commit && state.reads_copy()) {
+      const auto passed =
+          memory.released->find({partition.topic.substr(clusters_.config.topic_prefix.size()), partition.partition});
+      const auto safe = noted_as_left[partition] =
+          passed == memory.released->end() ? 0 : std::min(passed->second.offset, state.source.offset);
+      if (renews || !memory.noted_as_left.contains(partition) || memory.noted_as_left.at(partition) != safe)
+        journaled = journal_.put(left_key(group.id, partition), serialize(JournalEntry{safe, -1, now}));
+    }
+    if (action == OffsetAction::commit || action == OffsetAction::none) continue;
+    if (memory.left.empty() && left.empty())
+      clusters_.warn(
+          fmt::format("group {} has committed at the destination, so its offset for {} stays at {}; the "
+                      "source has {}. To sync it again, delete the group at the destination",
+                      group.id, to_string(partition), state.destination->offset, state.source.offset));
+    left[partition] = action;
   }
   memory.left = std::move(left);
+  // First, so that the journal has every commit that can have arrived.
+  if (!journaled.is_done()) co_await journaled;
+  memory.noted_as_left = std::move(noted_as_left);
 
   std::set<std::string> topics;
   for (const auto& entry : commits) topics.insert(entry.first.topic);
   const auto guard = clusters_.records.guard(std::move(topics));
   const auto refused = co_await clusters_.destination.commit_offsets(group, commits, guard);
   if (!commits.empty()) memory.warning.clear();
-  Async<bool> journaled;  // one flush takes all of them
   for (const auto& entry : synced) {
     if (refused.contains(entry.first)) continue;
     memory.synced[entry.first] = entry.second;
     memory.lags[entry.first].saw_destination(entry.second.offset, clusters_.scheduler.timestamp());
-    journaled = journal_.put(group_journal_key(group.id, entry.first), std::to_string(entry.second.offset));
   }
-  if (!journaled.is_done()) co_await journaled;
   if (!refused.empty()) throw kafka::Error(refused.begin()->second);
   if (renews) memory.next_renewal = clusters_.scheduler.now() + renewal_interval;
 }

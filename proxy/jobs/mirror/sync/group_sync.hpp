@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/model/item_tasks.hpp"
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
+#include "proxy/jobs/mirror/lifecycle/group_journal.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/model/group_lag.hpp"
 #include "proxy/jobs/mirror/sync/copy_barrier.hpp"
@@ -8,13 +9,10 @@
 
 namespace proxy {
 
-// Under which the journal has the offset that a mirror has last left at the destination.
-std::string group_journal_key(const std::string& group, const TopicPartition& partition);
-
 // The group task: copies the committed offsets of the selected groups, each group independently; see decide().
 //
-// To tell its own commits from the group's after a restart or a rebalance, it keeps a journal at the destination. The
-// journal is read only when a destination offset is ahead of the source's, or is missing during a hold.
+// To tell its own commits from the group's, it keeps a journal at the destination. It reads that only for an offset
+// that it does not remember, as after a restart or a rebalance.
 class GroupSync {
  public:
   GroupSync(MirrorClusters& clusters, CopyBarrier& barrier);
@@ -40,6 +38,11 @@ class GroupSync {
   // By destination name, the groups that are behind only because of a transaction of ordinary age.
   std::map<TopicPartition, std::set<std::string>> held_groups() const;
   bool has_synced(const std::string& group, const TopicPartition& copy) const;
+  // The lowest offset in the range that a group has at the destination. `from` if some group's is not known yet.
+  std::optional<std::int64_t> lowest_offset(const TopicPartition& partition, std::int64_t from, std::int64_t to) const;
+  // The groups that the last sync has left behind or ahead of the source, because they have committed at the
+  // destination.
+  std::map<std::string, OffsetAction> left_groups() const;
 
  private:
   using Snapshot = std::shared_ptr<const CopiedPartitions>;
@@ -48,8 +51,10 @@ class GroupSync {
   struct Memory {
     kafka::Group group;
     std::map<TopicPartition, kafka::CommittedOffset> synced;
-    std::set<TopicPartition> left;  // where the group has committed at the destination
-    std::string warning;            // the last one logged
+    std::map<TopicPartition, OffsetAction> left;           // where the group has committed at the destination
+    std::map<TopicPartition, std::int64_t> noted_as_left;  // see JournalEntries
+    Snapshot surveyed;                                     // the partitions that `lags` cover
+    std::string warning;                                   // the last one logged
     Scheduler::Time listed_at, next_check, next_renewal;
     std::map<TopicPartition, OffsetLag> lags;
     GroupStatus status;  // of `lags`, as of the end of the last sync
@@ -59,7 +64,7 @@ class GroupSync {
     Signal has_passed;
     Async<> passing;
     bool is_held = false;
-    std::set<TopicPartition> missing;  // where it has no offset at the destination, and none is released
+    std::set<TopicPartition> missing;  // where it may have no offset at the destination
     bool is_before_start = false;
 
     void follow_resets(const kafka::GroupOffsets& source);
@@ -78,15 +83,17 @@ class GroupSync {
   Async<> consult_journal(const std::string& group, States& states, Memory& memory);
   Async<> keep_unreleased(const std::string& group, States& states, Memory& memory);
   void ensure_safe(const States& states, const kafka::GroupOffsets& released) const;
+  Async<> note_expired(const std::string& group, const kafka::GroupOffsets& source, Memory& memory);
   Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
-  Async<std::shared_ptr<InternalTopic::Table>> read_journal();
   void warn_once(Memory& memory, const std::string& message) const;
 
   MirrorClusters& clusters_;
   CopyBarrier& barrier_;
   Scheduler::Duration barrier_patience_ = std::chrono::seconds(2);
   InternalTopic journal_;
-  Coalesced<std::shared_ptr<InternalTopic::Table>> journal_table_;
+  InternalTopic::Table journal_table_;
+  Coalesced<bool> read_journal_{clusters_.scheduler, [this] { return journal_.update(journal_table_); }};
+  bool has_listed_ = false;
   std::map<std::string, std::shared_ptr<Memory>> memories_;
   std::set<std::string> checked_patterns_;  // that have matched a group, or were reported
   ItemTasks tasks_;

@@ -10,7 +10,6 @@ using namespace std::chrono_literals;
 
 // Instances with different files overwrite each other's entries, and do so only this often.
 constexpr auto list_repair_interval = 30s;
-constexpr std::chrono::milliseconds producer_move_time = 5min;
 constexpr std::chrono::milliseconds list_renewal_interval = 5min;  // the list's topic has a retention
 constexpr auto list_age_max = 30s;
 
@@ -80,6 +79,8 @@ bool ListKeeper::is_outdated() const {
 void ListKeeper::read_lacking() {
   const auto& config = clusters_.config;
   lacking_ = read_topic_list(store_.values(), clusters_.records.all(), clusters_.source.metadata().cluster_id, config);
+  deselected_ =
+      deselected_copies(lacking_, clusters_.records.all(), clusters_.destination.metadata(), config.topic_prefix);
   std::erase_if(lacking_, [&](const auto& one) { return !one.second.is_lacking() || !selects(config, one.first); });
 }
 
@@ -100,10 +101,8 @@ Async<kafka::Nothing> ListKeeper::measure_promoted() {
   std::erase_if(has_grown_, [this](const auto& one) { return !topics_.topics().contains(one.first); });
   std::vector<Async<>> pending;
   if (has_copies_) final_ends_.clear();
-  const auto moved_before = clusters_.scheduler.timestamp() - producer_move_time.count();
   for (const auto& [topic, record] : promoted)
-    if (record.is_sealed() && (has_copies_ || (!record.is_released && record.cutover.timestamp < moved_before)))
-      pending.push_back(measure(topic, record));
+    if (record.is_sealed() && (has_copies_ || !record.is_released)) pending.push_back(measure(topic, record));
   for (auto& one : pending) co_await one;
   co_return kafka::Nothing();
 }
@@ -175,7 +174,8 @@ ListEntries ListKeeper::deselected_entries(const ListEntries& stored, const List
         own_lists_.contains(entry.mirror) || (config.is_from_file() && record && record->mirror.name == config.name &&
                                               record->mirror.group == clusters_.group);
     if (is_own && (!written_ || entry.timestamp < renewed_since || entry.state == ListEntry::State::deselected))
-      entries[name] = {id_, ListEntry::State::deselected, entry.copy_id, entry.timestamp};
+      entries[name] = {id_, ListEntry::State::deselected, entry.copy_id, entry.timestamp,
+                       matches(config.exclude, name)};
   }
   return entries;
 }

@@ -20,6 +20,7 @@ class ListKeeper {
 
   // The mirror's topics for which a failover would fail, as of the last update.
   const TopicList& lacking() const { return lacking_; }
+  const std::set<std::string>& deselected() const { return deselected_; }
   bool is_outdated() const;
 
  private:
@@ -44,6 +45,7 @@ class ListKeeper {
   std::set<std::string> own_lists_;  // the ids under which this mirror's topics have been listed
   std::int64_t renewed_at_ = 0;
   TopicList lacking_;
+  std::set<std::string> deselected_;
   Scheduler::Time written_at_, next_repair_, refused_until_;
   Coalesced<kafka::Nothing> measure_{clusters_.scheduler, [this] { return measure_promoted(); }};
   Coalesced<kafka::Nothing> write_{clusters_.scheduler, [this] { return write(); }};

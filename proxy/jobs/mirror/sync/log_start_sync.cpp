@@ -130,12 +130,8 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
       memories_[partition].accepted = starts;
     }
   }
-  if (settings.is_purged_by_applications()) {
-    const bool has_passed = co_await finishes_within(clusters_.scheduler, barrier_patience_, barrier_.pass());
-    is_waiting_ = is_waiting_ || !has_passed;
-    if (!has_passed) co_return;
-    co_await barrier_.record_overtaken();
-  }
+  before = co_await await_barrier(partition, settings, copy_start, before);
+  if (before <= copy_start) co_return;
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
   auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
   co_await pending;
@@ -145,6 +141,20 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   log_.write(
       log::Level::info, "deleted records within their retention, as the source did",
       {{"partition", to_string(partition)}, {"from", std::to_string(copy_start)}, {"to", std::to_string(before)}});
+}
+
+// Returns up to where the range may be deleted now. After a failover, a group must find the input whose output has not
+// arrived: the records from its offset on, or all of a topic that applications purge.
+Async<std::int64_t> LogStartSync::await_barrier(const TopicPartition& partition, const TopicSettings& settings,
+                                                std::int64_t from, std::int64_t to) {
+  const auto needed = settings.is_purged_by_applications() ? from : groups_.lowest_offset(partition, from, to);
+  if (!needed || from >= to) co_return to;
+  const auto patience = *needed > from ? std::min<Scheduler::Duration>(barrier_patience_, 5s) : barrier_patience_;
+  const bool has_passed = co_await finishes_within(clusters_.scheduler, patience, barrier_.pass());
+  is_waiting_ = is_waiting_ || !has_passed;
+  if (!has_passed) co_return *needed;
+  co_await barrier_.record_overtaken();
+  co_return to;
 }
 
 Async<> LogStartSync::delete_records(const TopicPartition& partition, const CopiedPartition& copy,

@@ -4,6 +4,7 @@
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 #include "proxy/jobs/mirror/sync/copy_barrier.hpp"
 #include "proxy/jobs/mirror/sync/delayed_deletions.hpp"
+#include "proxy/jobs/mirror/sync/group_sync.hpp"
 
 namespace proxy {
 
@@ -11,9 +12,10 @@ namespace proxy {
 // (follow_log_start), and reports a copy that has lost records which it should retain.
 class LogStartSync {
  public:
-  LogStartSync(MirrorClusters& clusters, CopyBarrier& barrier)
+  LogStartSync(MirrorClusters& clusters, CopyBarrier& barrier, const GroupSync& groups)
       : clusters_(clusters),
         barrier_(barrier),
+        groups_(groups),
         budget_(clusters.scheduler),
         delayed_(clusters),
         tasks_(clusters.scheduler) {}
@@ -42,6 +44,8 @@ class LogStartSync {
 
   Async<> start_round(const CopiedPartitions& copied);
   Async<> sync(TopicPartition partition, CopiedPartition copy);
+  Async<std::int64_t> await_barrier(const TopicPartition& partition, const TopicSettings& settings, std::int64_t from,
+                                    std::int64_t to);
   Async<> delete_records(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t before);
   Async<> check_missing(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t copy_start);
   Async<bool> is_within_retention(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t from,
@@ -49,6 +53,7 @@ class LogStartSync {
 
   MirrorClusters& clusters_;
   CopyBarrier& barrier_;
+  const GroupSync& groups_;
   Scheduler::Duration barrier_patience_ = std::chrono::hours(1);
   verification::ReadBudget budget_;
   DelayedDeletions delayed_;

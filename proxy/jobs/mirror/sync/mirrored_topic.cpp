@@ -130,7 +130,8 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   const bool is_new = !keeper_.current() || keeper_.current()->destination_topic_id != topic_.destination_id;
   // Other records keep a topic from being adopted, and can expire while the mirror runs.
   const bool is_unchecked = is_new || !keeper_.is_settled(keeper_.current());
-  if (!stored && is_unchecked && !is_missing && !has_been_copy(keeper_.seen(), topic_, destination))
+  const bool existed_before = !is_missing && !has_been_copy(keeper_.seen(), topic_, destination);
+  if (!stored && is_unchecked && existed_before)
     has_other_records_ =
         co_await check_written_topic(clusters_, topic_, topic_settings(topic_, std::nullopt, source, destination));
   else
@@ -138,7 +139,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   if (stored)
     keeper_.settle(*stored);
   else if (is_new)
-    co_await keeper_.begin(source, source_record_, destination);
+    co_await keeper_.begin(source, source_record_, destination, existed_before);
   if (clusters_.config.follow_log_start) keeper_.current()->follow_log_start = clusters_.config.follow_log_start;
   retention_ = retention_for(keeper_.current()->follows_log_start(), features, permissions, destination);
   // Earlier releases have made originals the copies of their copies, and nothing says which of the two is the original.
@@ -149,6 +150,8 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     publish(std::move(settings));
     co_return State::frozen;
   }
+
+  co_await clusters_.require_private(topic_, settings_ ? kafka::Freshness::cached : kafka::Freshness::refreshed);
 
   // Replicators start only after this attempt, so that the topic is configured before their first write.
   std::exception_ptr error;

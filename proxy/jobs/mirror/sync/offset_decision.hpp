@@ -16,7 +16,8 @@ struct OffsetState {
   std::optional<kafka::CommittedOffset> released = {};
   // Up to there the destination was the source. After a failover its groups are further than their held offsets were,
   // and the output in between is not in the copy.
-  std::int64_t reversed_at = 0;
+  std::int64_t reversed_at = -1;
+  bool may_read_copy = true;  // false for a switch, whose groups are all behind its proxy
 
   const kafka::CommittedOffset& allowed() const {
     return released && released->offset < source.offset ? *released : source;
@@ -25,24 +26,29 @@ struct OffsetState {
   std::int64_t target() const { return std::min(allowed().offset, position); }
   // The mirror commits without a leader epoch.
   bool is_mirrors_commit() const { return destination->offset == synced && destination->leader_epoch < 0; }
+  // Whether the group has committed at the destination since that became the standby.
+  bool is_own_commit() const { return destination && !is_mirrors_commit() && destination->offset > reversed_at; }
+  bool reads_copy() const { return may_read_copy && is_own_commit(); }
+  // Whether the journal could change decide() or reads_copy().
+  bool needs_journal() const { return is_own_commit() && (may_read_copy || destination->offset > source.offset); }
 };
 
 enum class OffsetAction {
   none,
   commit,
   leave_ahead,   // the group has committed at the destination, beyond the source
-  leave_behind,  // the group was reset at the destination, and has not moved at the source since
+  leave_behind,  // the group has committed at the destination, and has not read the records that follow
 };
 
-// The destination follows the source forwards, and backwards unless the group has committed there itself.
+// The destination follows the source in both directions, unless the group has committed there itself.
 inline OffsetAction decide(const OffsetState& state) {
   using enum OffsetAction;
   if (!state.destination) return commit;
   const auto current = state.destination->offset;
-  if (current > state.source.offset)
-    return state.is_mirrors_commit() || current <= state.reversed_at ? commit : leave_ahead;
+  if (current > state.source.offset) return state.is_own_commit() ? leave_ahead : commit;
   if (current > state.target()) return state.is_mirrors_commit() ? commit : none;
-  if (current < state.target()) return state.synced == state.target() ? leave_behind : commit;
+  if (current < state.target()) return state.reads_copy() || state.synced == state.target() ? leave_behind : commit;
+  if (state.reads_copy()) return none;
   return state.destination->metadata != state.allowed().metadata && state.destination->leader_epoch < 0 ? commit : none;
 }
 

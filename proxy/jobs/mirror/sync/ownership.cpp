@@ -7,6 +7,7 @@
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 #include "proxy/jobs/mirror/model/remedies.hpp"
+#include "proxy/jobs/mirror/replication/gap_filler.hpp"
 #include "proxy/jobs/mirror/replication/log_cursor.hpp"
 #include "proxy/jobs/mirror/replication/recovery.hpp"
 #include "proxy/jobs/mirror/replication/tail_comparison.hpp"
@@ -93,6 +94,17 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
   if (has_records || is_in_chain(*stored, {source_id, topic.name}, source_record)) co_return;
   throw FatalError(fmt::format("it is the copy of cluster {}, and has no record that the source has. {}",
                                stored->source_cluster_id, text_of(remedies::leave_to_owner, clusters.config.origin)));
+}
+
+Async<std::string> takeover_obstacle(MirrorClusters& clusters, const SelectedTopic& topic,
+                                     std::vector<std::int64_t> starts) {
+  const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
+  if (subscribers == Subscribers::some)
+    co_return "the destination has an empty topic of this name with a subscribed consumer group, which would get the source's records";
+  if (!starts.empty() && std::ranges::max(starts) > quick_markers_max)
+    co_return "the destination has an empty topic of this name, whose consumers would get the null records that advance "
+              "it to the source's log start";
+  co_return "";
 }
 
 Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {

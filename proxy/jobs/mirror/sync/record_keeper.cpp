@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 #include "proxy/jobs/mirror/lifecycle/replicas.hpp"
 #include "proxy/jobs/mirror/sync/backfill.hpp"
 #include "proxy/jobs/mirror/sync/first_copy.hpp"
 #include "proxy/jobs/mirror/sync/late_start.hpp"
+#include "proxy/jobs/mirror/sync/ownership.hpp"
 
 namespace proxy {
 namespace {
@@ -17,7 +19,9 @@ using kafka::OffsetSpec;
 // A one-off run with fewer options must not make a later promotion skip groups or ACLs.
 void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
   if (clusters.is_service) options = {};
-  options.add(clusters.options());
+  auto own = clusters.options();
+  own.groups = groups_for(clusters.config, options);
+  options.add(own);
 }
 
 // An offline partition must not keep the others from starting.
@@ -93,7 +97,7 @@ Async<bool> RecordKeeper::store(const TopicRecord& record) {
 }
 
 Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
-                            kafka::TopicConfig& destination) {
+                            kafka::TopicConfig& destination, bool existed_before) {
   if (!seen_record_ || seen_record_->phase() != TopicRecord::Phase::reversing)
     for (const auto& line : describe_replaced_retention(source, destination))
       clusters_.warn(fmt::format("topic {}: {}. {}", topic_.name, line, keep_longer_remedy));
@@ -133,8 +137,15 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
+  record.mirror.has_hidden_groups = clusters_.has_hidden_groups;
+  if (!record.is_adopted) record.began_at = clusters_.scheduler.timestamp();
+  record.existed_before = existed_before && !record.is_adopted && !clusters_.accepts("topic_in_use");
+  if (record.existed_before) {
+    const auto obstacle = co_await takeover_obstacle(clusters_, topic_, record.initial_offsets);
+    if (!obstacle.empty()) throw FatalError(fmt::format("{}. {}", obstacle, takeover_remedy));
+  }
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
-  if (is_compacted(source) && !record.initial_offsets.empty()) {
+  if (is_compacted(source) && !record.initial_offsets.empty() && !record.existed_before) {
     const bool can_pad = co_await can_pad_compacted(clusters_, topic_);
     if (can_pad) record.state = TopicRecord::State::padding;
   }
@@ -144,7 +155,8 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     if (record.state == TopicRecord::State::mirroring) record.state = TopicRecord::State::replicating;
   }
   auto planned = record;
-  if (is_compacted(source) && !record.is_adopted && !record.replicas) {
+  const bool may_seed = !record.existed_before || clusters_.config.seeding == config::Seeding::always;
+  if (is_compacted(source) && !record.is_adopted && !record.replicas && may_seed) {
     planned.seed_ends = co_await plan_seeding(clusters_, topic_, kafka::AdminMode::apply, guard());
     destination = co_await clusters_.destination.describe_config(topic_.destination_name);  // settings were tried on it
   }
@@ -227,6 +239,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   record.source_steps = clusters_.source_steps(topic_);
+  if (!clusters_.config.copies_only_records) record.mirror.has_hidden_groups = clusters_.has_hidden_groups;
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

@@ -33,9 +33,9 @@ class RecordKeeper {
   // False: the destination refuses topic records.
   Async<bool> store(const TopicRecord& record);
   // Stores the record of an empty topic. A topic with records is adopted, and its record is stored after a comparison.
-  // `source_record` is the source topic's own.
+  // `source_record` is the source topic's own. `existed_before`: no mirror has created the destination topic.
   Async<> begin(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
-                kafka::TopicConfig& destination);
+                kafka::TopicConfig& destination, bool existed_before);
 
   // Only at a mirror's start, so that instances with different options do not keep replacing each other's.
   void note_options();

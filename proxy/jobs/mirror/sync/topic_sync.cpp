@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 
 namespace proxy {
@@ -40,6 +41,9 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
 
 Async<> TopicSync::start_round() {
   auto selection = co_await fetch_selection(clusters_.config, clusters_.source, clusters_.destination);
+  const bool hides_groups = co_await has_hidden_groups(clusters_.config, clusters_.source);
+  if (!std::exchange(clusters_.has_hidden_groups, hides_groups) && hides_groups && !clusters_.accepts("no_groups"))
+    log::error(fmt::format("{}. {}", hidden_groups_reason, hidden_groups_remedy));
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
     log::warn("the source has no topic to copy that matches",
               {{"topics", fmt::format("{}", fmt::join(selection.unmatched, ", "))}});

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/jobs/mirror/lifecycle/topic_records.hpp"
 #include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy::verification {
@@ -58,17 +60,20 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
 
 Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& source, kafka::Client& destination,
                                      const Topics& topics) {
-  std::set<std::string> names, mirror_groups;
+  std::set<std::string> names, mirror_groups, patterns;
   std::chrono::seconds patience{0};
   StartOffsets starts;
   for (const auto& [name, topic] : topics) {
-    names.insert(name);
+    const auto own_patterns = groups_for(config, topic.record ? topic.record->mirror : TopicRecord::MirrorOptions());
+    patterns.insert(own_patterns.begin(), own_patterns.end());
+    if (!own_patterns.empty()) names.insert(name);
     if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
     if (topic.record && !topic.is_promoted())
       starts[name] = {topic.record->start_offsets, topic.record->upstream_starts};
     if (topic.record) mirror_groups.insert(topic.record->mirror.group);
   }
   if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();
+  config.groups.assign(patterns.begin(), patterns.end());
   auto result = co_await compare_groups(config, source, destination, names, patience, starts);
   std::ranges::copy(result.before_start, std::back_inserter(result.differences));
   std::erase_if(result.groups, [&](const kafka::Group& group) { return mirror_groups.contains(group.id); });
@@ -78,9 +83,26 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
            (one.destination > one.source && topics.at(one.partition.topic).is_promoted());
   });
   for (const auto& pattern : config.groups)
-    if (std::ranges::none_of(result.groups, [&](const kafka::Group& group) { return matches({pattern}, group.id); }))
+    if (!config.has_default_groups &&
+        std::ranges::none_of(result.groups, [&](const kafka::Group& group) { return matches({pattern}, group.id); }))
       log::warn("no group that matches " + pattern + " has offsets for these topics at the source");
   co_return result;
+}
+
+// The comparison has shown that no deleted key lives on in these copies.
+Async<> confirm_tombstones(kafka::Client& destination, const Topics& topics, Verdict& verdict) {
+  TopicRecords records(destination);
+  for (const auto& [name, topic] : topics) {
+    if (!topic.record || !topic.record->may_lack_tombstones || verdict.failures.contains(name) ||
+        verdict.differences[name] > 0)
+      continue;
+    try {
+      const bool is_stored = co_await set_missed_tombstones(records, topic.selected.destination_name, false);
+      if (!is_stored) throw std::runtime_error(records.refusal());
+    } catch (const std::runtime_error& error) {
+      verdict.failures[name] = fmt::format("it lacks no tombstone, but that cannot be recorded: {}", error.what());
+    }
+  }
 }
 
 }  // namespace
@@ -123,6 +145,7 @@ Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka
     verdict.differences[partitions[i].topic] += result.differences;
     observer.on_compared(partitions[i], result);
   }
+  co_await confirm_tombstones(destination, topics, verdict);
   try {
     verdict.groups = co_await verify_groups(config, source, destination, topics);
   } catch (const std::runtime_error& error) {

@@ -146,7 +146,7 @@ class ForcedSwitch final : public cutover::Operation {
       report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
                      "Select it and repeat the command. " + deletion_advice(config::Origin::switching));
     for (auto& finding : report_.findings.take(Severity::warning)) {
-      if (finding.type->fails_failover) finding.severity = Severity::problem;
+      if (finding.type->fails_failover && !finding.is_accepted) finding.severity = Severity::problem;
       if (!is_about_first_copy(finding)) report_.findings.add(std::move(finding));
     }
     if (!note_.stale.empty())

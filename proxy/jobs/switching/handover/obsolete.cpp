@@ -3,9 +3,9 @@
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
 #include "proxy/jobs/mirror/cutover/claim.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/jobs/mirror/lifecycle/group_journal.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/jobs/mirror/model/mirror_selection.hpp"
-#include "proxy/jobs/mirror/sync/group_sync.hpp"
 #include "proxy/jobs/switching/handover/client_watch.hpp"
 
 namespace proxy::switching {
@@ -109,8 +109,8 @@ Async<GroupPartitions> find_obsolete_offsets(const Site& active, kafka::Client& 
   co_await journal.update(synced);
   for (const auto& [group, offsets] : missing)
     for (const auto& [partition, committed] : offsets)
-      if (const auto entry = synced.values.find(group_journal_key(group, partition));
-          entry != synced.values.end() && entry->second == std::to_string(committed.offset))
+      if (const auto entry = find_entries(synced.values, group, partition).synced;
+          entry && entry->has(committed.offset))
         obsolete[group].insert(partition);
   co_return obsolete;
 }

@@ -227,6 +227,21 @@ Async<codec::Version> Channel::ready(const Call& call) {
   co_return *version;
 }
 
+Async<bool> Channel::is_ended_by(Request request, Scheduler::Duration limit) {
+  co_await ready(*request.call);
+  const auto connection = connection_;
+  auto encoded = connection->broker->encode(*request.call, request.write_body);
+  connection->check(encoded);
+  connection->is_writing = true;
+  connection->spawn(connection->write(Connection::Chunks(1, encoded->frame)));
+  for (const auto deadline = endpoint_.loop.now() + limit; endpoint_.loop.now() < deadline;) {
+    co_await endpoint_.loop.sleep(std::chrono::milliseconds(10));
+    if (connection->error) std::rethrow_exception(connection->error);
+    if (connection->broker->has_peer_ended()) co_return true;
+  }
+  co_return false;
+}
+
 bool Channel::offers(const Call& call) const {
   return connection_->broker->version_of(call).has_value();
 }

@@ -51,6 +51,9 @@ class Channel {
   Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body,
                        std::span<const Request> before = {}, Admit admit = {});
 
+  // Sends a request that has no response, and returns whether the peer ends the connection within `limit`.
+  Async<bool> is_ended_by(Request request, Scheduler::Duration limit);
+
   // Whether the broker has one of the call's versions. Must follow ready() in the same way.
   bool offers(const Call& call) const;
 

@@ -124,7 +124,7 @@ void FetchSession::complete(const codec::MessageValue& response, codec::Version 
       slot.offsets->is_by_topic_id = fetched.is_by_topic_id;
       if (!fetched.records.empty()) {
         busy_at_ = now;
-        lingers_until_ = sent_at_ + linger_;
+        lingers_until_ = sent_at_ + linger_();
       }
       finish(slot, std::move(fetched));
     } else if (!slot.is_changed) {

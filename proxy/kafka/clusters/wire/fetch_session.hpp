@@ -2,6 +2,7 @@
 #include "proxy/kafka/clusters/wire/channel.hpp"
 #include "proxy/kafka/clusters/wire/fetch_api.hpp"
 #include "proxy/kafka/clusters/wire/fetch_budget.hpp"
+#include "proxy/kafka/clusters/wire/linger.hpp"
 #include "proxy/kafka/clusters/wire/read_quota.hpp"
 
 namespace proxy::kafka {
@@ -12,10 +13,8 @@ namespace proxy::kafka {
 // partition completes without records every few seconds, as evidence that its offsets are current.
 class FetchSession {
  public:
-  // `linger`: see TransportOptions.
-  FetchSession(Endpoint endpoint, ClientOptions options, FetchBudget& budget, ReadQuota& quota,
-               Scheduler::Duration linger)
-      : channel_(std::move(endpoint), std::move(options)), budget_(budget), quota_(quota), linger_(linger) {}
+  FetchSession(Endpoint endpoint, ClientOptions options, FetchBudget& budget, ReadQuota& quota, Linger linger)
+      : channel_(std::move(endpoint), std::move(options)), budget_(budget), quota_(quota), linger_(std::move(linger)) {}
 
   // Replaces an earlier fetch of the partition.
   Async<Fetched> submit(FetchItem item);
@@ -41,7 +40,7 @@ class FetchSession {
   Channel channel_;
   FetchBudget& budget_;
   ReadQuota& quota_;
-  Scheduler::Duration linger_;
+  Linger linger_;
   const Call* call_ = &fetch_call;
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // of the next request

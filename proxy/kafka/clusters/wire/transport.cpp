@@ -13,7 +13,7 @@ class WireTransport final : public Transport {
       : loop_(loop),
         access_(std::move(access)),
         budget_(loop, options.memory_max, options.rate_max, options.shared),
-        linger_(options.linger),
+        linger_(std::move(options.linger)),
         expectation_(std::make_shared<Expectation>(
             Expectation{options.target, options.listener_of, ClusterPin::of(cluster), cluster.bootstrap_servers})),
         registry_(cluster.schema_registry.empty() ? nullptr : http_registry(loop, cluster)) {}
@@ -32,7 +32,7 @@ class WireTransport final : public Transport {
   EventLoop& loop_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
-  Scheduler::Duration linger_;
+  Linger linger_;
   std::shared_ptr<Expectation> expectation_;
   std::unique_ptr<SchemaRegistry> registry_;
 };
@@ -42,7 +42,7 @@ class WireTransport final : public Transport {
 std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, TransportOptions options) {
   auto access = Access::make(config);
   if (!access) throw Error(Code::invalid_config, access.error().reason);
-  return std::make_unique<WireTransport>(loop, std::move(*access), config, options);
+  return std::make_unique<WireTransport>(loop, std::move(*access), config, std::move(options));
 }
 
 }  // namespace proxy::kafka

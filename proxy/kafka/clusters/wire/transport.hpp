@@ -2,6 +2,7 @@
 #include "config/types/cluster.hpp"
 #include "proxy/kafka/client/client.hpp"
 #include "proxy/kafka/clusters/wire/fetch_budget.hpp"
+#include "proxy/kafka/clusters/wire/linger.hpp"
 #include "proxy/kafka/net/event_loop.hpp"
 
 namespace proxy::kafka {
@@ -9,8 +10,7 @@ namespace proxy::kafka {
 struct TransportOptions {
   std::size_t memory_max = 64 << 20;  // bytes
   std::uint64_t rate_max = 0;         // bytes per second; 0: unlimited
-  // The shortest time between a `tail` Fetch request that returns records and the next one to that broker.
-  std::chrono::milliseconds linger = {};
+  Linger linger = [] { return std::chrono::milliseconds(); };
   Target target = Target::brokers;
   // The id of the source cluster whose listener that must be. It outlives the client.
   const std::string* listener_of = nullptr;
@@ -23,7 +23,7 @@ std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster
 
 struct WireClient : Client {
   WireClient(EventLoop& loop, const config::Cluster& config, std::string role, TransportOptions options = {})
-      : Client(wire_transport(loop, config, options), config, std::move(role)) {}
+      : Client(wire_transport(loop, config, std::move(options)), config, std::move(role)) {}
 };
 
 }  // namespace proxy::kafka

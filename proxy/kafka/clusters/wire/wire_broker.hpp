@@ -13,7 +13,7 @@ namespace proxy::kafka {
 // *_requests.cpp define the calls.
 class WireBroker final : public Broker {
  public:
-  WireBroker(Endpoint endpoint, const Access& access, FetchBudget& budget, Scheduler::Duration linger)
+  WireBroker(Endpoint endpoint, const Access& access, FetchBudget& budget, const Linger& linger)
       : endpoint_(std::move(endpoint)),
         access_(access),
         budget_(budget),
@@ -41,6 +41,7 @@ class WireBroker final : public Broker {
   Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) override;
   Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
                                  SendGuard guard) override;
+  Async<bool> closes_after_refusal(const std::string& topic, Leader leader) override;
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override;
   Async<TopicConfig> describe_config(const std::string& topic) override;
   Async<Configs> describe_defaults(const std::string& topic) override;

@@ -3,6 +3,7 @@
 #include "codec/client_messages.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/messages.hpp"
+#include "codec/records.hpp"
 #include "proxy/kafka/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
@@ -242,6 +243,18 @@ struct DeleteRecords : Api<Lane::deletes, TopicPartition, Deletion, Nothing> {
   }
 };
 
+// Partition -1 cannot exist, so the broker refuses the batch. Nothing follows it, because a gateway that would connect
+// anew in silence may still end the connection for a request that it has lost.
+Async<bool> send_refused_batch(Endpoint endpoint, ClientOptions options, std::string topic, mapping::TopicId id) {
+  const std::array records{codec::Record{0, "", ""}};
+  const auto batch = codec::build_batch(records, {});
+  const Produce::Items items{{{std::move(topic), -1}, {id, batch, nullptr}}};
+  Channel channel(std::move(endpoint), std::move(options));
+  const Channel::Request request{
+      &Produce::call, [&items](Writer& body, Version version) { Produce::write(body, version, items, acks_none); }};
+  co_return co_await channel.is_ended_by(request, std::chrono::seconds(3));
+}
+
 }  // namespace
 
 void WireBroker::add_write_apis(std::vector<const Call*>& apis) {
@@ -298,6 +311,10 @@ Async<Nothing> WireBroker::write_pipelined(const TopicPartition& partition, Lead
   if (!queue_for(rules, turn, turn).has_queue()) turn = (turn + 1) % pipelined_writes_max;
   return Batcher<Pipelined>::submit(queue_for(rules, turn, turn), partition,
                                     {std::move(write), leader.topic_id, std::move(guard)});
+}
+
+Async<bool> WireBroker::closes_after_refusal(const std::string& topic, Leader leader) {
+  return send_refused_batch(endpoint_, access_.options(read_timeout), topic, leader.topic_id);
 }
 
 Async<Nothing> WireBroker::delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) {

@@ -1,0 +1,67 @@
+#include "proxy/jobs/mirror/access/exposure.hpp"
+
+#include "proxy/jobs/mirror/access/owned_topics.hpp"
+
+namespace proxy {
+namespace {
+
+enum class Side { source, destination };
+
+// A cluster that refuses to list its ACLs has an authorizer. At the destination, a topic that has no ACL shows whether
+// that allows everyone, unless the principal may use any topic.
+Async<Exposure> unlisted_exposure(kafka::Client& client, Side side) {
+  if (side == Side::source) co_return Exposure::restricted;
+  const auto permissions = co_await client.topic_permissions("any-topic-without-acls");
+  co_return permissions.is_hidden ? Exposure::restricted : Exposure::perhaps_open;
+}
+
+Async<ReadAccess> read_access(kafka::Client& client, Side side) {
+  ReadAccess access;
+  try {
+    access.acls = co_await list_acls(client);
+    if (!access.acls) co_return access;
+    const bool may_allow_everyone = co_await client.may_allow_everyone();
+    access.otherwise = may_allow_everyone ? Exposure::perhaps_open : Exposure::restricted;
+    co_return access;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    access.otherwise = Exposure::perhaps_open;  // it has a permission system of its own
+    if (!error.is_authorization_failure()) co_return access;
+  }
+  access.otherwise = co_await unlisted_exposure(client, side);
+  co_return access;
+}
+
+}  // namespace
+
+Exposure ReadAccess::exposure_of(const std::string& topic) const {
+  if (!acls) return otherwise;
+  const Acl everybody{Acl::Resource::topic, Acl::Pattern::literal, topic, std::string(any_principal), "*",
+                      Acl::Operation::read};
+  const auto matching = acls_on(*acls, everybody);
+  if (matching.empty()) return otherwise;
+  const auto denies = [&](const Acl* acl) { return !acl->allows() && limits(*acl, everybody); };
+  return is_covered(everybody, *acls) && std::ranges::none_of(matching, denies) ? Exposure::open : Exposure::restricted;
+}
+
+std::string ReadAccesses::leak(const std::string& topic, const std::string& copy) const {
+  const auto exposure = destination.exposure_of(copy);
+  if (exposure <= source.exposure_of(topic)) return "";
+  const char* cause =
+      exposure == Exposure::open ? destination.acls ? "an ACL at the destination lets User:* read the copy"
+                                                    : "the destination has no authorizer"
+      : destination.acls         ? "the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found"
+                                 : "the destination does not list its ACLs, which needs Describe on the cluster";
+  return std::string("the source restricts who reads it, but ") + cause;
+}
+
+Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination) {
+  ReadAccesses both;
+  both.source = co_await source.retry([&](kafka::Freshness) { return read_access(source, Side::source); });
+  if (both.source.otherwise == Exposure::open) co_return both;
+  both.destination =
+      co_await destination.retry([&](kafka::Freshness) { return read_access(destination, Side::destination); });
+  co_return both;
+}
+
+}  // namespace proxy

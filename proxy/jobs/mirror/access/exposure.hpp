@@ -1,0 +1,31 @@
+#pragma once
+#include "proxy/jobs/mirror/access/acl_matching.hpp"
+#include "proxy/kafka/client/client.hpp"
+
+// Whether a copy would show everybody the records that its source restricts.
+namespace proxy {
+
+// How far a cluster lets any client read a topic. Brokers hide the value of allow.everyone.if.no.acl.found.
+enum class Exposure { restricted, perhaps_open, open };
+
+// What a cluster shows of its authorization.
+struct ReadAccess {
+  std::optional<Acls> acls = {};        // nothing: it has no authorizer, or does not list them
+  Exposure otherwise = Exposure::open;  // of a topic without a listed ACL
+
+  Exposure exposure_of(const std::string& topic) const;
+};
+
+struct ReadAccesses {
+  ReadAccess source = {}, destination = {};
+
+  // Why the copy is more open than its source. Empty if it is not.
+  std::string leak(const std::string& topic, const std::string& copy) const;
+};
+Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination);
+
+inline constexpr const char* open_copy_remedy =
+    "Give the destination an authorizer, and the copy ACLs with --acls or kafka-acls.sh. If everybody may read it, "
+    "accept open_copy.";
+
+}  // namespace proxy

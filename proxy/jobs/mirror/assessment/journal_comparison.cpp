@@ -1,0 +1,106 @@
+#include "proxy/jobs/mirror/assessment/journal_comparison.hpp"
+
+#include "proxy/jobs/mirror/assessment/facts.hpp"
+#include "proxy/jobs/mirror/lifecycle/group_journal.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using OffsetsOfGroups = std::map<std::string, std::shared_ptr<const kafka::GroupOffsets>>;
+
+// A mirror renews an entry every hour, for as long as the source has the group's offset.
+constexpr std::chrono::milliseconds entry_age_max = std::chrono::hours(3);
+
+// Applications commit in a topic once it is promoted.
+bool is_compared(const TopicFacts& topic) {
+  return is_a_copy(topic.destination.record) && !topic.options.groups.empty();
+}
+
+// Share groups are left out, because Kafka's tools reset them in another way.
+Async<OffsetsOfGroups> read_offsets(const Facts& facts, kafka::Client& destination) {
+  OffsetsOfGroups all;
+  const bool has_groups = co_await may_have_groups(destination);
+  if (!has_groups) co_return all;
+  const auto listing = co_await destination.list_groups();
+  require_complete(listing, destination.metadata());
+  std::set<std::string> selected;
+  for (const auto& topic : facts.topics) selected.insert(topic.options.groups.begin(), topic.options.groups.end());
+  const std::vector patterns(selected.begin(), selected.end());
+  std::map<std::string, Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
+  for (const auto& group : listing.groups)
+    if (group.type == kafka::GroupType::share)
+      all[group.id] = nullptr;
+    else if (matches(patterns, group.id))
+      pending[group.id] = destination.group_offsets(group);
+  for (auto& entry : pending) {
+    try {
+      auto offsets = co_await entry.second;
+      all[entry.first] = std::move(offsets);
+    } catch (const kafka::Error& error) {
+      if (!error.is_authorization_failure()) throw;  // it then counts as missing, if a mirror has synced it
+    }
+  }
+  co_return all;
+}
+
+void compare_partition(const TopicFacts& topic, std::int32_t index, const JournalValues& journal,
+                       const OffsetsOfGroups& groups, JournalComparison& result) {
+  const auto& record = *topic.destination.record;
+  const TopicPartition copy{topic.topic.destination_name, index};
+  const auto reported_at = topic.partitions.at(static_cast<std::size_t>(index)).report.timestamp;
+  const auto current_since = std::max({reported_at - entry_age_max.count(), record.began_at, std::int64_t{1}});
+  for (const auto& group : journal_groups(journal, copy)) {
+    const auto entries = find_entries(journal, group, copy);
+    const auto& latest = entries.latest();
+    const auto offsets = groups.find(group);
+    if (!latest || !matches(topic.options.groups, group) || (offsets != groups.end() && !offsets->second)) continue;
+    if (offsets == groups.end() || !offsets->second->contains(copy)) {
+      if (reported_at > 0 && latest->timestamp >= current_since) result.missing[group][copy] = latest->offset;
+      continue;
+    }
+    const auto offset = offsets->second->at(copy).offset;
+    if (offset > std::max(latest->offset, offset_of(record.reversed_at.offsets, index)) &&
+        !(entries.synced && entries.synced->has(offset)))
+      result.ahead[group][copy] = latest->offset;
+  }
+}
+
+// A group at the log start skips nothing.
+Async<> forget_harmless(kafka::Client& destination, const OffsetsOfGroups& groups, OffsetsByGroup& ahead) {
+  for (auto& entry : ahead)
+    for (const auto& one : std::exchange(entry.second, {})) {
+      const auto start = co_await destination.offset(one.first, kafka::OffsetSpec::log_start);
+      if (groups.at(entry.first)->at(one.first).offset > start) entry.second.insert(one);
+    }
+  std::erase_if(ahead, [](const auto& entry) { return entry.second.empty(); });
+}
+
+// The journal is read last, because a running mirror writes it before its commits.
+Async<> compare(const Facts& facts, kafka::Client& destination, JournalComparison& result) {
+  const auto groups = co_await destination.retry([&](kafka::Freshness) { return read_offsets(facts, destination); });
+  auto journal = journal_topic(destination);
+  InternalTopic::Table table;
+  const bool is_read = co_await journal.update(table);
+  if (!is_read) throw std::runtime_error(journal.refusal());
+  for (const auto& topic : facts.topics)
+    for (std::int32_t index = 0; is_compared(topic) && index < std::ssize(topic.partitions); ++index)
+      compare_partition(topic, index, table.values, groups, result);
+  co_await forget_harmless(destination, groups, result.ahead);
+}
+
+}  // namespace
+
+Async<JournalComparison> compare_with_journal(const Facts& facts, kafka::Client& destination) {
+  JournalComparison result;
+  if (std::ranges::none_of(facts.topics, is_compared)) co_return result;
+  try {
+    const bool has_finished = co_await finishes_within(destination.scheduler(), std::chrono::seconds(30),
+                                                       compare(facts, destination, result));
+    if (!has_finished) result = {.failure = "no response within 30 s"};
+  } catch (const std::runtime_error& error) {
+    result = {.failure = error.what()};
+  }
+  co_return result;
+}
+
+}  // namespace proxy::assessment
