@@ -134,7 +134,7 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*
   tests/end_to_end/merge/test_{merge_{defaults,following,old_source,operation,takeover},state_move}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,shared_port,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
-  tests/end_to_end/mirror/test_{mirror_healthy,topic_list}.py
+  tests/end_to_end/mirror/test_{mirror_defaults,mirror_healthy,topic_list}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,positions,streams}.py)
 # Their clients write at a fixed rate. Beside other modules, they build a backlog, and outlast the clients' timeouts.
 exclusive_modules=(tests/end_to_end/merge/test_merge_kills.py tests/end_to_end/mirror/test_copying_faults.py

@@ -114,9 +114,9 @@ TEST_CASE("a merge can rename its topics, keep batches and add a header") {
   CHECK(load_merge("into: '{topic}'").config.merges.at(0).into.empty());
 }
 
-TEST_CASE("a merge lingers for 20 ms unless its file says otherwise") {
+TEST_CASE("a merge lingers for 35 ms unless its file says otherwise") {
   const auto linger_of = [](const std::string& key) { return load_merge(key).config.merges.at(0).linger.count(); };
-  CHECK(linger_of("batches: join") == 20);
+  CHECK(linger_of("batches: join") == 35);
   CHECK(linger_of("linger: 0") == 0);
   CHECK(linger_of("linger: 1s") == 1000);
 }

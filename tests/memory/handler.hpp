@@ -32,6 +32,7 @@ class Handler {
   kafka::Produced produce_in_transaction(const std::string& id, const TopicPartition& partition, kafka::Leader leader,
                                          const Bytes& batch, bool adds_partition) const;
   Nothing write_markers(const TopicPartition& partition, kafka::Markers markers) const;
+  bool closes_after_refusal() const;
   Nothing write_pipelined(const TopicPartition& partition, kafka::Leader leader, const std::vector<Step>& steps) const;
   Nothing delete_records(const TopicPartition& partition, std::int64_t before) const;
 

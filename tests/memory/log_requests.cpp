@@ -182,6 +182,10 @@ kafka::Nothing Handler::write_pipelined(const TopicPartition& partition, kafka::
   return {};
 }
 
+bool Handler::closes_after_refusal() const {
+  return !cluster_.policies.has_gateway_that_stays_open;
+}
+
 kafka::Nothing Handler::delete_records(const TopicPartition& partition, std::int64_t before) const {
   require_api("DeleteRecords", features().has_delete_records);
   require(Permission::remove, Resource::topic, partition.topic);

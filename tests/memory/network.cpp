@@ -189,6 +189,9 @@ class MemoryBroker final : public kafka::Broker {
     }
     return write("WriteTxnMarkers", std::move(guard), &Handler::write_pipelined, partition, leader, std::move(steps));
   }
+  Async<bool> closes_after_refusal(const std::string&, Leader) override {
+    return read("Produce", &Handler::closes_after_refusal);
+  }
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override {
     return write("DeleteRecords", std::move(guard), &Handler::delete_records, partition, before);
   }

@@ -75,7 +75,8 @@ struct Policies {
   std::set<std::string> ignored_settings;
   std::map<std::string, kafka::Code> refused_apis;  // of writes and reassignments; the error is that of every request
   bool checks_crc_first = false;
-  bool has_epoch_ends = true;  // ApiVersions lists OffsetForLeaderEpoch
+  bool has_gateway_that_stays_open = false;  // after the broker has closed a connection
+  bool has_epoch_ends = true;                // ApiVersions lists OffsetForLeaderEpoch
   // True: a Fetch request at this offset gets neither records nor an error.
   std::function<bool(const kafka::TopicPartition&, std::int64_t offset)> withholds_records;
   std::set<std::string> unknown_topics;  // to Metadata, as at a ZooKeeper broker that has just started

@@ -7,6 +7,7 @@ from tests.support.process import wait_until
 
 TIMEOUT = 180
 HOLES = 4000
+FORCED = ("--yes", "--accept", "source_responds")  # the tests share their source, so it keeps running
 
 
 class Backfill:
@@ -32,7 +33,7 @@ class Backfill:
 
     def fail_over_incomplete(self, topic, finding):
         """The failover must promote the topic, and then fail for the records that it lacks."""
-        code, output = copying.run("failover", self.source, self.destination, topic, "--yes")
+        code, output = copying.run("failover", self.source, self.destination, topic, *FORCED)
         self.assertEqual(code, 1, output)
         self.assertIn(f"[{finding}] {topic}:", output)
         self.assertIn("the topics have failed over, but more than the latest records is missing", output)

@@ -5,7 +5,7 @@ import unittest
 
 from tests.end_to_end import admin, copying, kafka
 from tests.end_to_end.mirror import histories
-from tests.end_to_end.mirror.backfill_case import TIMEOUT, Backfill
+from tests.end_to_end.mirror.backfill_case import FORCED, TIMEOUT, Backfill
 from tests.support.process import wait_until
 
 
@@ -99,7 +99,7 @@ class BrokerFailures(Backfill, unittest.TestCase):
         self.reassign("lost", [4])
         self.destination.stop(4)
         self.addCleanup(self.destination.start, 4)
-        code, output = copying.run("failover", self.source, self.destination, "lost", "--yes", "--timeout", "5s")
+        code, output = copying.run("failover", self.source, self.destination, "lost", *FORCED, "--timeout", "5s")
         self.assertEqual((code, "--election-type unclean" in output), (1, True), output)
         election = {"election_type": 1, "topic_partitions": [{"topic": "lost", "partitions": [0, 1]}]}
         admin.call(self.destination, "ElectLeaders", 1, election)

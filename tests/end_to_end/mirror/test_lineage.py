@@ -43,7 +43,7 @@ class Lineage(unittest.TestCase):
         self.b.delete_records("ring-orders", 50)
         for is_promoted in (False, True):
             if is_promoted:
-                self.expect(0, "failover", self.a, self.b, "ring-.*", "--yes")
+                self.expect(0, "failover", self.a, self.b, "ring-.*", "--yes", "--accept=source_responds")
             _, output = copying.run("mirror", self.b, self.a, "ring-.*", "--once", "--follow-log-start", "on")
             self.assertIn("has not been made its copy" if is_promoted else "left out", output)
             self.assertEqual(self.a.start_offset("ring-orders", 0), 0)
@@ -58,7 +58,8 @@ class Lineage(unittest.TestCase):
         self.expect(0, "mirror", self.a, self.c, "late", "--once")
         self.expect(0, "mirror", self.a, self.b, *late, "--once")
         self.assertIn("its copy began late, at 100", self.expect(3, "verify", self.a, self.b, *late))
-        self.assertIn("group slow is at offset 10", self.expect(0, "failover", self.a, self.b, "late", "--yes"))
+        failover = self.expect(1, "failover", self.a, self.b, "late", "--yes", "--accept=source_responds")
+        self.assertIn("group slow is at offset 10", failover)
         self.assertEqual(admin.committed(self.b, "slow", "late"), {0: 100})
         self.expect(0, "mirror", self.b, self.c, "late", "--once", "--follow-log-start", "on")
         self.assertEqual(self.c.start_offset("late", 0), 0)

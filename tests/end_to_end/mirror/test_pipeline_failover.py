@@ -135,7 +135,7 @@ class PipelineFailover(unittest.TestCase):
     def inputs_without_output(self, name, event, *options):
         self.run_until_the_source_is_lost(name, event, options)
         code, output = copying.run("failover", self.source, self.standby, f"{name}-.*", "--yes")
-        self.assertEqual(code, 0, output)
+        self.assertEqual(code, 1 if "off" in options else 0, output)
         instance = start_instance(self.standby, name)
         self.addCleanup(instance.kill)
         self.source.start(1)

@@ -87,7 +87,8 @@ class Platforms(unittest.TestCase):
         self.expect(0, "promote", f"{prefix}-plain", "--yes")
         # A copy that has stopped at a hole fails over too, but the command must not call that a success.
         is_complete = "transactional" in copied
-        failover = self.expect(0 if is_complete else 1, "failover", f"{prefix}-transactional", "--yes")
+        forced = ("--yes", "--accept=source_responds")
+        failover = self.expect(0 if is_complete else 1, "failover", f"{prefix}-transactional", *forced)
         self.assertIn(f"{prefix}-transactional: promoted", failover)
         self.assertEqual("[incomplete_copy]" in failover, not is_complete, failover)
         self.assertEqual("could still be appended" in failover, "seal" in shortfalls, failover)

@@ -176,8 +176,7 @@ class Preflight(unittest.TestCase):
 
     def test_every_topic_that_cannot_be_copied_is_reported_once(self):
         self.create("x-fine", "x-foreign", "x-wider", "x-fenced", "x-promoted", "x-recreated", "x-a.b")
-        _, log = self.expect(0, "mirror", *self.plain, "--once", "x-fine,x-promoted,x-recreated")
-        self.assertIn("no consumer group offsets are synced", log)
+        self.expect(0, "mirror", *self.plain, "--once", "x-fine,x-promoted,x-recreated")
         self.expect(0, "promote", *self.plain, "--yes", "x-promoted")
         self.source.delete_topic("x-recreated")
         self.create("x-recreated")

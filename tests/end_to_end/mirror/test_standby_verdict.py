@@ -34,9 +34,9 @@ class StandbyVerdict(unittest.TestCase):
             self.a.create_topic(topic)
             write(self.a, topic, 100)
 
-    def start_pipeline(self, name):
+    def start_pipeline(self, name, *options):
         self.create(f"{name}-in", f"{name}-out")
-        mirror = copying.Mirror(self.a, self.b, f"{name}-.*", "--groups", f"{name}.*", "--group", f"mirrorpid-{name}")
+        mirror = copying.Mirror(self.a, self.b, f"{name}-.*", "--group", f"mirrorpid-{name}", *options)
         self.addCleanup(mirror.kill)
         self.commit_and_await(name, 10)
 
@@ -59,8 +59,8 @@ class StandbyVerdict(unittest.TestCase):
             self.assertIn("held-new", self.expect(1, "failover", self.lost, self.b, "held-.*", "--yes"))
         self.assertEqual([admin.committed(self.b, group, "held-in") for group in ("held", "held-new")], [{0: 10}, {}])
 
-    def test_a_recreated_topic_holds_nobody_and_is_named(self):
-        self.start_pipeline("scratch")
+    def test_with_a_limit_a_recreated_topic_holds_nobody_and_is_named(self):
+        self.start_pipeline("scratch", "--hold-offsets", "20m")
         self.a.delete_topic("scratch-out")
         self.create("scratch-out")
         self.commit_and_await("scratch", 100)
@@ -90,7 +90,7 @@ class StandbyVerdict(unittest.TestCase):
     def test_a_deleted_topic_does_not_return(self):
         self.create("gone")
         self.expect(0, "mirror", self.a, self.b, "gone", "--once")
-        self.expect(0, "failover", self.a, self.b, "gone", "--yes")
+        self.expect(0, "failover", self.a, self.b, "gone", "--yes", "--accept=source_responds")
         write(self.a, "gone", 5)
         self.expect(0, "reverse", self.b, self.a, "gone", "--recopy", "--yes")
         self.b.delete_topic("gone")

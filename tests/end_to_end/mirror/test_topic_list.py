@@ -16,7 +16,7 @@ from tests.support.process import wait_until
 class TopicList(TopicListCase):
     def forget_a_failover_test(self, name):
         self.start_pipeline(name, "out")
-        self.call(0, f"failover {self.forth} {name}-out --yes")
+        self.call(0, f"failover {self.forth} {name}-out --yes --accept source_responds")
         self.status(0)
         write(self.a, f"{name}-out", 500)
         finding = self.find(self.status(3), "promoted", f"{name}-out")
@@ -25,7 +25,7 @@ class TopicList(TopicListCase):
         return finding
 
     def overtake(self, name):
-        self.start_pipeline(name, "out", by_name=True)
+        self.start_pipeline(name, "out", by_name=True, hold_offsets="20m")
         self.a.delete_topic(f"{name}-out")
         self.create(f"{name}-out")
         self.commit_and_await(name, 100)
@@ -61,17 +61,17 @@ class TopicList(TopicListCase):
         self.fail_over_and_rewind("rewound", "overtaken")
         self.assertEqual(self.synced("rewound"), 10)
 
-    def test_a_topic_that_leaves_the_selection_leaves_the_verdict(self):
+    def test_an_excluded_topic_leaves_the_verdict(self):
         self.overtake("scratch")
         self.mirror.process.terminate()
         self.mirror.wait_for_end(exit_code=1)  # for the stopped partition
-        self.start_mirror("scratch", "scratch-in")
+        self.start_mirror("scratch", "scratch-in", exclude=["scratch-out"])
         self.await_metric(1)
         self.status(0)
         self.a.delete_topic("scratch-out")
         self.status(0)
         self.mirror.stop()
-        findings = self.call(0, f"failover {self.lost} 'scratch-.*' --yes")
+        findings = self.call(1, f"failover {self.lost} 'scratch-.*' --yes")
         self.assertRegex(self.find(findings, "deselected", "scratch-out")["message"], r"since .*Z \(\d+ (s|min) ago\)")
 
     def test_the_second_wave_of_a_failover_fails_with_the_rewind(self):
@@ -101,9 +101,9 @@ class TopicList(TopicListCase):
         mirror = self.run_mirror(mirrorpid.program(), "tested")
         wait_until(lambda: "tested" in mirror.log() and end_offsets(self.b, "tested") == {0: 100}, TIMEOUT, "the copy")
         began = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
-        self.call(0, f"failover {self.forth} tested --yes")
+        self.call(0, f"failover {self.forth} tested --yes --accept source_responds")
         ended = datetime.datetime.now(datetime.UTC)
-        wait_until(lambda: "promote --cancel" in mirror.log(), TIMEOUT, "the steps after a test")
+        wait_until(lambda: "all topics are promoted" in mirror.log(), TIMEOUT, "the mirror to notice")
         mirror.terminate()
         write(self.a, "tested", 500)
         message = self.find(self.call(0, f"failover {self.lost} tested --yes"), "promoted", "tested")["message"]

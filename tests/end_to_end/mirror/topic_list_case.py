@@ -66,12 +66,12 @@ class TopicListCase(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def start_pipeline(self, name, *suffixes, by_name=False):
+    def start_pipeline(self, name, *suffixes, by_name=False, **keys):
         """The group `name` reads NAME-in."""
         topics = [f"{name}-{suffix}" for suffix in ("in", *suffixes)]
         for topic in topics:
             self.create(topic)
-        self.start_mirror(name, *(topics if by_name else [f"{name}-.*"]))
+        self.start_mirror(name, *(topics if by_name else [f"{name}-.*"]), **keys)
         self.commit_and_await(name, 10)
         self.await_metric(1)
 

@@ -39,6 +39,6 @@ def a_backup_of_0_5_restores_the_salts_and_the_owner(drill):
     drill.assertIn(f"owner {drill.b.cluster_id} in 50 of 50 partitions", listed)
 
     write(drill.b, topic, ["new"], producer_id=1 << 40, first_sequence=1)
-    Merge(drill.b, hub, topic, "--group", f"mirrorpid-{topic}").once()
+    Merge(drill.b, hub, topic, "--group", f"mirrorpid-{topic}", "--batches", "keep").once()
     ids = producer_ids(hub, topic)
     drill.assertEqual(ids["new"], ids["old 0"])

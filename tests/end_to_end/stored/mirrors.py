@@ -99,7 +99,10 @@ def seeding_of_0_2_continues_from_the_phase(drill, state):
 def a_mirror_continues_a_copy_of(drill, release):
     resume_with_acls(drill, f"{release}-copy")
     drill.assertNotIn("the lag is unknown", drill.call("failover", "--dry-run").text())  # the reports have it
-    drill.call("status")
+    if release in ("0_2", "0_3", "0_4"):  # their mirrors did not hold offsets back
+        drill.assertIn("[may_skip]", drill.call("status", exit_code=3).text())
+    else:
+        drill.call("status")
     drill.assert_mirroring()
     assert_same_copy(drill)
     drill.assertEqual(drill.b.probe(drill.topic, "application"), DENIED)

@@ -79,6 +79,6 @@ def acls_that_the_ledger_of_0_2_holds_back_are_released_by(drill, command):
     """`failover` does not read the source, so the ledger is all that it has."""
     resume_with_acls(drill, f"0_2-ledger-{command}")
     drill.assertEqual(drill.b.probe(drill.topic, "application"), DENIED)
-    drill.call(command)
+    drill.call(command, *(["--accept", "may_skip"] if command == "failover" else []))  # 0.2 did not hold offsets
     drill.assert_failed_over()
     assert_settings_restored(drill)

@@ -65,14 +65,14 @@ TEST_CASE("a group's offset follows the source, up to the end of the copy") {
   CHECK(decide({{100, "new"}, 200, Committed{100, "old"}, 100}) == commit);
 }
 
-TEST_CASE("a group that committed at the destination is only moved forwards") {
+TEST_CASE("a group that committed at the destination is not moved") {
   using enum OffsetAction;
   CHECK(decide({{20}, 200, Committed{100}, 20}) == leave_ahead);
   CHECK(decide({{20}, 200, Committed{100}}) == leave_ahead);
   CHECK(decide({{20}, 200, Committed{100, "", 3}, 100}) == leave_ahead);
   CHECK(decide({{100}, 60, Committed{80}, 60}) == none);
   CHECK(decide({{100}, 200, Committed{10}, 100}) == leave_behind);
-  CHECK(decide({{101}, 200, Committed{10}, 100}) == commit);
+  CHECK(decide({{101}, 200, Committed{10}, 100}) == leave_behind);
   CHECK(decide({{100, "new"}, 200, Committed{100, "old", 3}, 100}) == none);
 }
 

@@ -140,6 +140,8 @@ class Drill(unittest.TestCase):
 
     def start(self, name, *options, **route):
         implied = {"mirror": self.mirror_options, "verify": [], "status": []}.get(name, ["--yes"])
+        if name == "failover":  # the sites are shared, so no scenario can stop its source
+            implied += ["--accept", "source_responds"]
         return self.spawn(*self.words(name, *options, *implied, **route))
 
     def finish(self, command, *exit_codes):

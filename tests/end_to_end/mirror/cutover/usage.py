@@ -51,14 +51,17 @@ def the_reverse_command_that_a_dry_run_suggests_works_as_printed(drill):
 @scenario()
 def commands_show_their_plan_and_ask(drill):
     def answer(name, text, exit_code):
-        command = drill.spawn("bash", "-c", 'exec "$@" < <(printf %s "$0")', text, *drill.words(name))
+        command = drill.spawn("bash", "-c", 'exec "$@" < <(printf %s "$0")', text, *drill.words(name, *accepted))
         drill.assertIn("plan:", drill.finish(command, exit_code).output())
         drill.assertIn("[y/N]", command.log())
 
     drill.mirrored()
     for name, state in (("promote", "promoted"), ("reverse", "mirroring"), ("failover", "promoted")):
+        accepted = ["--accept", "source_responds"] if name == "failover" else []
         if name == "reverse":
             drill.turn()
+        if name == "failover":
+            drill.once()
         with drill.unchanged():
             drill.assertRegex(drill.call(name, "--dry-run").output(), "(?s)plan:.*Nothing was changed")
             answer(name, "n\n", 1)
@@ -83,6 +86,7 @@ def commands_take_a_configuration_file_and_print_json(drill):
 
     mirror = {"name": "standby", "source": cluster(drill.a), "topics": [drill.topic], "groups": [drill.group]}
     mirrors = [mirror | {"name": "other", "topics": ["other"]}, mirror | {"group": drill.mirror_group}]
+    mirrors[1]["accept"] = ["group_active"]
     file = drill.directory / "mirrorpid.yaml"
     file.write_text(json.dumps({"version": 1, "destination": cluster(drill.b), "mirrors": mirrors}))
     drill.mirrored()
@@ -90,7 +94,7 @@ def commands_take_a_configuration_file_and_print_json(drill):
     drill.write()
     admin.subscribe(drill.a, drill.group, drill.topic, [0, 1])
     with drill.unchanged():
-        drill.assertEqual(call("failover", "--dry-run")["result"], "planned")
+        drill.assertEqual(call("failover", "--dry-run", "--accept", "source_responds")["result"], "planned")
         (topic,) = call("promote", "--dry-run")["topics"]
         drill.assertEqual([row["lag"] for row in topic["partitions"]], [5, 5])
     report = call("promote", "--yes")

@@ -65,7 +65,7 @@ class Cases(Case):
         self.assertEqual(self.retention(), (-1, -1))
         logs.delete_records(self.source, self.topic, 100)
         self.once()  # without the flag, the topic record has the delay
-        self.finish(self._spawn("failover", "--yes"))
+        self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
         self.assertEqual(self.retention(), (logs.MONTH, 10**9))
         self.assert_copied(original)
 

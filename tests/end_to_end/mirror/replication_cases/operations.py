@@ -82,7 +82,7 @@ class Cases(Case):
         logs.produce(self.source, self.topic, logs.numbered(10))
         self.once()
         self.restart_and_move()
-        self.finish(self._spawn("failover", "--yes"))
+        self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
         self.assert_copied()
 
     def restart_and_move(self):

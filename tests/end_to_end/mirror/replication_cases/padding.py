@@ -43,7 +43,7 @@ class Cases(Case):
         if topic_exists:
             self.destination.create_topic(self.topic)
         admin.subscribe(self.destination, self.group, self.topic, [0] if topic_exists else [])
-        self.assertEqual(self.count_received_while_copying(), 100)
+        self.assertEqual(self.count_received_while_copying("--accept", "topic_in_use"), 100)
         self.assert_copied()
 
     def test_a_waiting_group_receives_no_padding_up_to_5(self):
@@ -93,7 +93,7 @@ class Cases(Case):
             self.wait(lambda: held, "the first padding")
             mirror.kill()
         self.assertIn("another producer (no producer id) wrote offset 0", self.once(exit_code=1))
-        self.assertIn("would delete the record at offset 0", self.finish(self._spawn("failover", "--yes"), 1))
+        self.assertIn("would delete the record at offset 0", self.finish(self._spawn("failover", "--yes", "--accept=source_responds"), 1))
         self.assertEqual(logs.read(self.destination, self.topic)[0].key, b"foreign")
 
     def test_a_lookup_by_time_is_exact_after_padding(self):

@@ -73,7 +73,7 @@ class Cases(Case):
         self.topic += "-long" * 20
         self.create_source()
         self.commit(40)
-        self.assertEqual(self.assess("missing")["topics"][0]["lag_offsets"], 100)
+        self.assertEqual(self.assess("missing", "group_behind")["topics"][0]["lag_offsets"], 100)
         self.assertFalse(self.destination.leaders(self.topic))
         self.once("--groups", self.group)
         result = self.assess()
@@ -278,7 +278,7 @@ class Cases(Case):
         service = self.serve()
         self.wait_copied()
         with self.source_frozen(), self.source_down():
-            self.finish(self._spawn("failover", "--yes"))
+            self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
             self._processes.append(service.process)
             self.assert_retired()
             service.process.terminate()
@@ -294,7 +294,7 @@ class Cases(Case):
         self.create_source()
         self.once()
         logs.produce(self.source, self.topic, logs.numbered(5, "lost"))
-        self.finish(self._spawn("failover", "--yes"))
+        self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
         self.assertRegex(self.verify(exit_code=3), "(?s)not copied before the promotion.*5 differences")
         logs.produce(self.destination, self.topic, logs.numbered(20))
         self.assertIn("5 differences", self.verify(exit_code=3))

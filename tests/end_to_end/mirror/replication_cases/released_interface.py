@@ -115,7 +115,7 @@ class Cases(Case):
 
     def test_a_running_merge_keeps_the_json_of_its_mapping_and_findings(self):
         self.create_source()
-        self.destination.create_topic(self.topic, configs={"retention.ms": "3600000"})  # less than the source's
+        self.destination.create_topic(self.topic, configs={"message.timestamp.type": "LogAppendTime"})
         merge = entry("eu", self.source, self.topic, group=self.mirror_group)
         with Service(self.destination, [merge], f"__mirror_state_{self.topic}") as service:
             service.wait_for_status("eu", records=100)
@@ -151,7 +151,8 @@ class Cases(Case):
         arguments = self.source, self.destination.address(), self.topic, "--group", self.mirror_group
         merging.once(*arguments)
         admin.commit(self.source, self.mirror_group, self.topic, {0: 0})  # doubles the records
-        log = merging.once(*arguments, "--format", "json")
+        code, log = copying.run("merge", self.source, self.destination, *arguments[2:], "--once", "--format", "json")
+        self.assertEqual(code, 1, log)
         self.assert_keeps("merge, a finding", *(line for line in map(json.loads, log.splitlines()) if "code" in line))
         self.assert_keeps("verify of merges", inspect("verify"))
         logs.produce(self.source, self.topic, logs.numbered(5))
@@ -209,7 +210,7 @@ class Cases(Case):
             log = merging.once(self.source, proxy.address("eu"), self.topic, "--into", into, "--format", "json")
         self.assertEqual(logs.end_offset(self.destination, into), 60)
         self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
-        details = " partition=0 offset=60 shifted=0 clean=[01] complete=0 first=1 marks=40:0:-1,(\\S+,)?100:60:0"
+        details = " partition=0 offset=60 shifted=1 clean=[01] complete=0 first=1 marks=40:0:-1,(\\S+,)?100:60:0"
         details += r" broker=\d+ last=99:\d+ alone=60"
         self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
         lines = [json.loads(line) for line in log.splitlines()]
@@ -226,7 +227,7 @@ class Cases(Case):
     def test_the_cutover_commands_keep_their_json(self):
         self.create_copy()
         logs.produce(self.source, self.topic, logs.numbered(5, "lost"))
-        planned, done = self.output("failover", "--dry-run"), self.output("failover", "--yes")
+        planned, done = (self.output("failover", flag, "--accept=source_responds") for flag in ("--dry-run", "--yes"))
         self.assert_keeps("failover", planned, done)
         self.use(self.destination, self.source)
         diverged = self.output("reverse", "--yes", exit_code=3)

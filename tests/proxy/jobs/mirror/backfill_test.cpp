@@ -111,6 +111,27 @@ TEST_CASE("a failover during a backfill gives the replicas back") {
   pair.check_restored();
 }
 
+TEST_CASE("after a failover during a backfill, no single replica acknowledges a record") {
+  Pair pair(secured, {.topic_defaults = {{"min.insync.replicas", "2"}}, .has_authorizer = true});
+  pair.create_orders({}, 1, 3);
+  pair.forth.config.backfill = config::Backfill::always;
+  for (int i = 0; i < 3000; ++i) {
+    pair.fill(pair.a, orders, 1);
+    pair.a.append_aborted(orders, 1);
+  }
+  pair.network.latency_min = pair.network.latency_max = 20ms;
+  pair.mirror = start_mirror(pair, pair.forth);
+  REQUIRE(pair.run_until([&] { return pair.b.has_topic("orders") && pair.b.log_end(orders) > 100; }));
+  REQUIRE(pair.b.replicas(orders).size() == 1);
+  pair.a.stop();
+  const auto command = start_command(pair, Verb::failover, pair.forth);
+  while (!pair.b.may(app, Acl::Resource::topic, "orders", Operation::write)) {
+    REQUIRE_FALSE(command->outcome());
+    pair.run_for(5ms);
+  }
+  CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "2");
+}
+
 TEST_CASE("with a follower down, a backfill ends as an ordinary under-replicated copy") {
   History pair;
   pair.start_backfill();
@@ -139,7 +160,7 @@ TEST_CASE("a backfill ends without its source, and its end stays unconfirmed unt
   pair.run_for(7min);
   pair.check_restored();
   if (!is_whole) return;
-  CHECK(pair.status(pair.forth).notes.contains("unconfirmed_end"));
+  CHECK(pair.status(pair.forth).reasons.contains("unconfirmed_end"));
   pair.network.latency_min = pair.network.latency_max = 1ms;
   pair.a.start();
   pair.check_finished();

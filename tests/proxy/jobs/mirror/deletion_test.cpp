@@ -9,7 +9,7 @@ TEST_CASE("a copy has no retention of its own, and promotion restores the source
   pair.start();
   CHECK(pair.b.topic_config("orders").value("retention.ms") == "-1");
   CHECK(pair.b.topic_config("orders").value("retention.bytes") == "-1");
-  pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth);
+  pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth);
   CHECK(pair.b.topic_config("orders").value("retention.ms") == "86400000");
   CHECK(pair.b.topic_config("orders").value("retention.bytes") == "50000000");
 }
@@ -24,7 +24,7 @@ TEST_CASE("the restored size limit allows for the markers, there and back") {
   REQUIRE(pair.a.size(orders) < 40000);
   REQUIRE(pair.b.size(orders) > 60000);
 
-  const auto verb = GENERATE(Verb::promote, Verb::failover);
+  const auto verb = GENERATE(Verb::promote, Verb::forced_failover);
   CHECK_THAT(pair.expect(0, verb, pair.forth), mentions("Lower it when applications have written 40000"));
   CHECK(pair.b.read(orders).size() == 110);
   pair.expect(0, Verb::reverse, pair.back);
@@ -64,7 +64,7 @@ TEST_CASE("records without a timestamp behind padding survive, also the promotio
   pair.start();
   pair.run_for(1min);
   CHECK(pair.b.read(orders).size() == 1000);
-  const auto text = pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth);
+  const auto text = pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth);
   if (follows) CHECK_THAT(text, mentions("retention.ms is -1 instead of 604800000"));
   pair.run_for(1min);
   CHECK(pair.b.read(orders).size() == 1000);
@@ -89,7 +89,7 @@ TEST_CASE_METHOD(Pair, "a producer's record that precedes padding is not deleted
     CHECK(has_logged("another producer (no producer id) wrote offset 0"));
   }
   SECTION("by a failover") {
-    CHECK_THAT(run(Verb::failover, forth).text(), mentions("would delete the record at offset 0"));
+    CHECK_THAT(run(Verb::forced_failover, forth).text(), mentions("would delete the record at offset 0"));
     CHECK(state(b, "orders") == State::promoted);
   }
   CHECK(b.log_start(orders) == 0);
@@ -136,7 +136,7 @@ TEST_CASE("a topic that reverse recreates has no retention from its first moment
   Pair pair;
   pair.create_orders({{"retention.bytes", "12000"}});
   pair.start();
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   pair.fill(pair.a, orders, 1);
   const auto id = pair.a.topic_id("orders");
   const auto command = start_command(pair, Verb::recopy, pair.back);
@@ -202,7 +202,7 @@ TEST_CASE("log_start_delay leaves time to fail over after a mistake") {
   pair.run_for(9min);
   REQUIRE(pair.a.read(orders).empty());
   SECTION("a cutover keeps the records, and the failback brings them back") {
-    pair.expect(0, GENERATE(Verb::failover, Verb::promote), pair.forth);
+    pair.expect(0, GENERATE(Verb::forced_failover, Verb::promote), pair.forth);
     CHECK(pair.b.read(orders).size() == 10);
     CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("needs --recopy"));
     pair.expect(0, Verb::recopy, pair.back);

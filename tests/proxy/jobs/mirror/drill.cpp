@@ -8,9 +8,8 @@ namespace standby {
 using namespace std::chrono_literals;
 
 Drill::Drill(World& its_world, Cluster& its_source, Cluster& its_standby)
-    : world(its_world), source(its_source), standby(its_standby), path(route(source, standby)) {
+    : world(its_world), source(its_source), standby(its_standby), path(default_route(source, standby)) {
   path.config.topics = {pattern};
-  path.config.groups = {"drill.*"};
   path.config.group = "mirrorpid-drill";
   path.config.acls = false;
   create_topic(input.topic);
@@ -111,6 +110,11 @@ void Drill::exclude(const std::string& topic) {
   mirror.reset();
 }
 
+void Drill::select_all() {
+  path.config.topics = {pattern};
+  mirror = standby::start_mirror(world, path);
+}
+
 void Drill::delete_copy(const std::string& topic) {
   if (standby.has_topic(topic)) standby.delete_topic(topic);
 }
@@ -135,6 +139,12 @@ bool Drill::follow_remedy(const proxy::Finding& problem) {
       {"Check the pattern", [this] { path.config.topics = {pattern}; }},
       {"Exclude the topic", [&] { exclude(topic); }},
       {"delete it at the destination", [&] { delete_copy(topic); }},
+      {"Select it again", [this] { select_all(); }},
+      {"`mirrorpid release --discard`",
+       [&] {
+         excuse_last_copies(standby, topic, because::warned_deletion);
+         require(world.run(Verb::discard, path_of(topic)).exit_code == 0, "the advised --discard fails");
+       }},
       {"Only if nobody needs them, delete the topic at the destination",
        [&] {
          excuse_last_copies(standby, topic, because::warned_deletion);
@@ -169,12 +179,18 @@ void Drill::recover() {
   fail_over_when_ready();
 }
 
+Outcome Drill::lose_source_and_fail_over(const Route& selection) {
+  source.stop();
+  auto outcome = world.run(Verb::failover, selection);
+  require(outcome.exit_code != 0 || !skips_input(), "a failover skips input in silence: " + outcome.text());
+  return outcome;
+}
+
 void Drill::fail_over_when_ready() {
   process();
   await_copy();
   require_healthy();
-  source.stop();
-  const auto outcome = world.run(Verb::failover, path);
+  const auto outcome = lose_source_and_fail_over(path);
   require(outcome.exit_code == 0 && audit().difference().empty(), "a failover after Ready fails: " + outcome.text());
   records.check();
 }

@@ -36,6 +36,8 @@ class Drill {
   void recover();
   // The same if no remedy must be needed.
   void fail_over_when_ready();
+  // The command must fail if the group would skip input.
+  Outcome lose_source_and_fail_over(const Route& selection);
 
   World& world;
   Cluster &source, &standby;
@@ -49,6 +51,7 @@ class Drill {
   // False: it has none that is known here.
   bool follow_remedy(const proxy::Finding& problem);
   void exclude(const std::string& topic);
+  void select_all();
   void delete_copy(const std::string& topic);
   void cancel(const Route& selection);
   Async<> watch_offsets();
@@ -61,6 +64,7 @@ class Drill {
 // The mishaps of drill_verdicts.cpp.
 void forget_failover_test(Drill& drill);
 void deselect_recreated_topic(Drill& drill);
+void deselect_output(Drill& drill);
 void run_long_transactions(Drill& drill);
 
 // Promotes and fails over in waves, and edits the selection between them (drill_waves.cpp).

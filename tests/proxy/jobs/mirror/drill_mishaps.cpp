@@ -125,7 +125,10 @@ void commit_at_copy(Drill& drill) {
   drill.await_copy();
   drill.standby.commit(Drill::group, drill.input, drill.standby.log_end(drill.input));
   drill.require_alarm("group_ahead");
-  drill.recover();
+  if (drill.world.one_in(2)) return drill.recover();
+  const auto outcome = drill.lose_source_and_fail_over(drill.path);
+  require(outcome.exit_code == 1 && has_words(outcome.error, Drill::group),
+          "a failover overlooks a group that is ahead");
 }
 
 void expire_groups(Drill& drill) {
@@ -215,7 +218,7 @@ void recreate_scratch_topic(Drill& drill) {
   drill.create_topic("drill-scratch");
   drill.process();
   drill.require_alarm("diverged");
-  require(is_group_synced(drill), "a stopped partition holds the group");
+  require(!is_group_synced(drill), "the group has overtaken a stopped partition");
   drill.recover();
 }
 
@@ -235,8 +238,7 @@ void time_out_and_lose_source(Drill& drill) {
   auto promotion = start_command(drill.world, Verb::promote, drill.path);
   drill.world.run_for(30s);
   promotion.reset();
-  drill.source.stop();
-  const auto outcome = drill.world.run(Verb::failover, drill.path);
+  const auto outcome = drill.lose_source_and_fail_over(drill.path);
   require(outcome.exit_code == 0, "a failover after an unfinished promotion fails: " + outcome.text());
   require(!is_group_synced(drill), "the failover has skipped input");
 }
@@ -248,9 +250,15 @@ void lose_source_during_hold(Drill& drill) {
   drill.create_topic("drill-scratch");
   const auto second = world.one_in(2) ? start_mirror(world, drill.path) : nullptr;
   drill.await_copy();
+  bool has_foreign_output = false;  // it takes the offset of a record, which then seems to have arrived
   for (int step = 0; step < 4; ++step) {
     switch (world.draw(6)) {
-      case 0: drill.write(drill.standby, world.one_in(2) ? drill.output : TopicPartition{"drill-scratch", 0}); break;
+      case 0: {
+        const auto written = world.one_in(2) ? drill.output : TopicPartition{"drill-scratch", 0};
+        has_foreign_output = has_foreign_output || written == drill.output;
+        drill.write(drill.standby, written);
+        break;
+      }
       case 1:
         drill.source.produce_in_transaction("User:admin", Drill::group, drill.output,
                                             {{world.clock.timestamp(), "open", "v"}});
@@ -273,15 +281,16 @@ void lose_source_during_hold(Drill& drill) {
     if (world.one_in(2) && drill.audit().status().is_ready())
       require(!drill.skips_input(), "Ready, but a failover would skip input");
   }
-  drill.source.stop();
-  const auto outcome = world.run(Verb::failover, drill.path);
+  const auto outcome = drill.lose_source_and_fail_over(drill.path);
   if (!drill.skips_input()) return;
+  require(drill.path.config.offset_hold < config::unbounded_hold || has_foreign_output,
+          "an offset has overtaken its output with the default hold");
   ++world.counts["failovers that name an overtaken topic"];
   const auto names_output = [&](const proxy::Finding& one) {
     return std::string_view(one.type->code) == "overtaken" && one.subjects.contains(drill.output.topic);
   };
-  require(outcome.exit_code != 0 && std::ranges::any_of(outcome.report.findings.all(), names_output),
-          "a failover skips input in silence: " + outcome.text());
+  require(std::ranges::any_of(outcome.report.findings.all(), names_output),
+          "a failover does not name the overtaken topic: " + outcome.text());
 }
 
 void recreate_former_source(Drill& drill) {
@@ -357,6 +366,7 @@ void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t nu
       {"a mirror is aimed at an emptied live topic", aim_at_emptied_topic},
       {"a failover test is forgotten", forget_failover_test},
       {"a recreated topic leaves the selection", deselect_recreated_topic},
+      {"the output leaves the selection", deselect_output},
       {"a sink has long transactions", run_long_transactions},
   };
   const auto turn = number - number / 7;  // without the turns of the frequent one

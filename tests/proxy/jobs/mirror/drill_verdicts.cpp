@@ -51,18 +51,21 @@ void require_ready_beside_sink(Drill& drill) {
 void forget_failover_test(Drill& drill) {
   auto& world = drill.world;
   drill.await_copy();
-  require(world.run(Verb::failover, drill.path_of(drill.output.topic)).exit_code == 0, "the failover test fails");
+  const auto test = drill.path_of(drill.output.topic);
+  require(world.run(Verb::failover, test).exit_code == 3, "a failover is not refused while the source responds");
+  const bool is_released = !world.one_in(3);
+  require(world.run(is_released ? Verb::release : Verb::forced_failover, test).exit_code == 0,
+          "the failover test fails");
   world.run_for(world.clock.between(2s, 40s));
   if (world.one_in(2)) drill.write(drill.standby, drill.output);
   if (world.one_in(3)) drill.mirror = start_mirror(world, drill.path);
   drill.process();
   const bool is_noticed = !world.one_in(3);
-  is_noticed ? drill.require_alarm("promoted") : world.run_for(world.clock.between(0s, 10s));
+  is_noticed ? drill.require_alarm(is_released ? "released" : "promoted") : world.run_for(world.clock.between(0s, 10s));
   if (is_noticed && world.one_in(2)) return drill.recover();
 
   if (world.one_in(2)) drill.mirror.reset();
-  drill.source.stop();
-  const auto outcome = world.run(Verb::failover, world.one_in(2) ? drill.path : drill.path_of(drill.input.topic));
+  const auto outcome = drill.lose_source_and_fail_over(world.one_in(2) ? drill.path : drill.path_of(drill.input.topic));
   if (!is_noticed && !drill.skips_input()) return;
   ++world.counts["failovers that name a forgotten test"];
   require(outcome.exit_code == 1 && has_words(outcome.error, drill.output.topic),
@@ -77,17 +80,29 @@ void deselect_recreated_topic(Drill& drill) {
   drill.source.delete_topic(scratch);
   drill.create_topic(scratch);
   drill.process();
-  drill.require_alarm("overtaken");
+  drill.require_alarm("diverged");
 
   std::erase(drill.topics, scratch);
   drill.path.config.topics = drill.topics;
   drill.mirror.reset();
+  if (drill.world.one_in(2)) drill.path.config.exclude = {scratch};
   for (auto* cluster : {&drill.source, &drill.standby}) {
-    if (!drill.world.one_in(3)) continue;
+    if (!drill.world.one_in(3) && (cluster == &drill.source || !drill.path.config.exclude.empty())) continue;
     drill.excuse_last_copies(*cluster, scratch, because::deleted);
     cluster->delete_topic(scratch);
   }
   drill.fail_over_when_ready();
+}
+
+void deselect_output(Drill& drill) {
+  drill.await_copy();
+  drill.path.config.topics = {drill.input.topic};
+  drill.mirror = start_mirror(drill.world, drill.path);
+  drill.process();
+  drill.require_alarm("deselected");
+  if (drill.world.one_in(2)) return drill.recover();
+  const auto outcome = drill.lose_source_and_fail_over(drill.path);
+  require(has_words(outcome.error, drill.output.topic), "a failover overlooks a deselected topic: " + outcome.text());
 }
 
 void run_long_transactions(Drill& drill) {

@@ -18,7 +18,7 @@ class Waves {
   void run() {
     drill_.create_topic("drill-other");
     drill_.source.transaction_timeouts[Drill::group] = 15min;
-    if (!world_.one_in(3)) drill_.path.config.offset_hold = 5s;
+    if (world_.one_in(2)) drill_.path.config.offset_hold = 5s;
     drill_.await_copy();
     for (int steps = 3 + world_.draw(6); steps > 0; --steps) {
       step();
@@ -31,7 +31,10 @@ class Waves {
     drill_.source.stop();
     while (!std::ranges::all_of(drill_.topics, std::bind_front(&Waves::is_promoted, this))) {
       const auto outcome = move(Verb::failover);
-      require(!is_ready || outcome.exit_code == 0, "a wave fails after Ready: " + outcome.text());
+      // Ready says nothing about an excluded topic, which a wave may name all the same.
+      const auto is_named = [&](const std::string& topic) { return has_words(outcome.error, topic); };
+      require(!is_ready || outcome.exit_code == 0 || std::ranges::any_of(drill_.path.config.exclude, is_named),
+              "a wave fails after Ready: " + outcome.text());
     }
     require_no_silent_skip();
   }
@@ -51,7 +54,7 @@ class Waves {
       case 1: return toggle_transaction();
       case 2: drill_.mirror = world_.one_in(2) ? start_mirror(world_, drill_.path) : nullptr; return;
       case 3: return edit_selection();
-      case 4: move(Verb::failover); return;
+      case 4: move(Verb::forced_failover); return;
       case 5: return diverge_output();
       default: move(world_.one_in(4) ? Verb::promote_unfenced : Verb::promote);
     }
@@ -68,7 +71,7 @@ class Waves {
 
   // The manual's guarantee ends with such a write, until a mirror has noticed it.
   void diverge_output() {
-    if (!drill_.mirror || was_output_deselected_ || is_promoted(drill_.output.topic) ||
+    if (!drill_.mirror || was_output_excluded_ || is_promoted(drill_.output.topic) ||
         drill_.source.has_open_transaction(Drill::group))
       return;
     world_.run_for(15s);
@@ -81,7 +84,7 @@ class Waves {
     auto& excluded = drill_.path.config.exclude;
     const auto topic = any_topic();
     if (std::erase(excluded, topic) == 0 && excluded.size() + 1 < drill_.topics.size()) excluded.push_back(topic);
-    was_output_deselected_ = was_output_deselected_ || std::ranges::count(excluded, drill_.output.topic) > 0;
+    was_output_excluded_ = was_output_excluded_ || std::ranges::count(excluded, drill_.output.topic) > 0;
     world_.happen("the selection is edited between waves");
     drill_.mirror = start_mirror(world_, drill_.path);
     await_list();
@@ -92,7 +95,7 @@ class Waves {
     wave.config.exclude.clear();
     if (world_.one_in(3)) wave.config.topics.push_back(any_topic());
     if (world_.one_in(5)) wave.config.exclude = std::exchange(wave.config.topics, {Drill::pattern});
-    if (world_.one_in(8) && verb == Verb::failover) wave.config = whole(wave.config);
+    if (world_.one_in(8) && verb != Verb::promote && verb != Verb::promote_unfenced) wave.config = whole(wave.config);
     auto outcome = world_.run(verb, wave);
     world_.run_for(3s);
     // An earlier rewind does not count, because the mirror may have moved the group on again.
@@ -115,8 +118,8 @@ class Waves {
 
   void require_no_silent_skip() {
     if (!drill_.skips_input()) return;
-    // The manual says so: a topic may leave the selection only if no group writes its output there.
-    if (was_output_deselected_) return world_.happen("excused: input is skipped, because its output was deselected");
+    // The manual says so: whoever excludes a topic says that no group writes its output there.
+    if (was_output_excluded_) return world_.happen("excused: input is skipped, because its output was excluded");
     world_.happen("waves that print the rewind for skipped input");
     require(rewind_ != INT64_MAX, "the waves skip input, and none has failed with the rewind");
     require(!drill_.skips_input_from(rewind_), fmt::format("the rewind to offset {} still skips input", rewind_));
@@ -124,7 +127,7 @@ class Waves {
 
   Drill& drill_;
   World& world_;
-  bool was_output_deselected_ = false;
+  bool was_output_excluded_ = false;
   std::int64_t rewind_ = INT64_MAX;  // the lowest offset that a failed command has printed for the group
 };
 

@@ -17,10 +17,10 @@ struct Piped : Pair {
   }
 
   // Returns what `failover` prints.
-  std::string lose_source() {
+  std::string lose_source(int exit_code = 0) {
     pipeline.stop();
     a.stop();
-    return expect(0, Verb::failover, forth);
+    return expect(exit_code, Verb::failover, forth);
   }
 };
 
@@ -76,7 +76,7 @@ TEST_CASE_METHOD(Piped, "with hold_offsets off, the same failover skips input") 
   start_all();
   Pipeline::hang(*this, a, "pipe-out");
   run_for(16s);
-  CHECK_THAT(lose_source(), mentions("can skip input"));
+  CHECK_THAT(lose_source(1), mentions("can skip input"));
   CHECK(Pipeline::skipped_inputs(b) > 10);
 }
 
@@ -137,8 +137,8 @@ TEST_CASE_METHOD(Billing, "a group whose first offset is held back gets none, is
   }
 }
 
-TEST_CASE_METHOD(Billing, "a partition that cannot advance holds nobody, and is recorded before offsets overtake it") {
-  forth.config.offset_hold = config::unbounded_hold;
+TEST_CASE_METHOD(Billing, "with a limit, a partition that cannot advance is recorded, and then overtaken") {
+  forth.config.offset_hold = 20min;
   start();
   const auto second = GENERATE(false, true) ? start_mirror(*this, forth) : nullptr;
   const bool is_source_lost = GENERATE(false, true);
@@ -169,11 +169,12 @@ TEST_CASE_METHOD(Billing, "a partition that cannot advance holds nobody, and is 
   CHECK(is_ready_by_metric());
 }
 
-TEST_CASE("a partition that is offline in either cluster holds nobody") {
+TEST_CASE("with a limit, a partition that is offline in either cluster holds nobody") {
   Pair pair({.brokers = 3, .default_replication_factor = 3}, {.brokers = 3, .default_replication_factor = 3});
   const TopicPartition lonely{"lonely", 0};
   pair.create_orders({}, 1, 3);
   for (auto* cluster : {&pair.a, &pair.b}) cluster->create_topic(lonely.topic, 1, 1);
+  pair.forth.config.offset_hold = 20min;
   pair.start();
   auto& cluster = GENERATE(false, true) ? pair.a : pair.b;
   pair.fill(pair.a, lonely, 10);
@@ -183,9 +184,9 @@ TEST_CASE("a partition that is offline in either cluster holds nobody") {
   CHECK(pair.mirror->status().overtaken_topics == Codes{"lonely"});
 }
 
-TEST_CASE_METHOD(Billing, "any other partition holds for 20 minutes, and again once it has caught up") {
+TEST_CASE_METHOD(Billing, "any other partition holds up to the limit, and again once it has caught up") {
   const bool is_bounded = GENERATE(true, false);
-  if (!is_bounded) forth.config.offset_hold = config::unbounded_hold;
+  if (is_bounded) forth.config.offset_hold = 20min;
   start();
   hold();
   run_for(19min);
@@ -245,7 +246,7 @@ TEST_CASE_METHOD(Billing, "a failover names a topic that offsets have overtaken 
   a.commit("billing", orders, 5);
   start();
   hold();
-  const auto command = start_command(*this, Verb::failover, forth);
+  const auto command = start_command(*this, Verb::forced_failover, forth);
   command->faults->decide = [this](const config::HostPort&, std::string_view api) {
     return api == "Produce" && synced() < 10 ? memory::Fault::unreachable : memory::Fault::none;
   };
@@ -263,7 +264,7 @@ TEST_CASE_METHOD(Billing, "without the progress reports, a failover does not say
   mirror.reset();
   a.stop();
   b.delete_topic("__mirrorpid_progress");
-  CHECK_THAT(expect(0, Verb::failover, forth), mentions("unknown whether group offsets") && !mentions("groups resume"));
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("unknown whether group offsets") && !mentions("groups resume"));
 }
 
 TEST_CASE_METHOD(Billing, "a repeated failover reports the same lag and the same repeated input") {
@@ -338,7 +339,7 @@ TEST_CASE_METHOD(Billing, "after a failover in a hold, the former source's group
   a.commit("billing", orders, 5);
   start();
   hold();
-  expect(0, Verb::failover, forth);
+  expect(0, Verb::forced_failover, forth);
   Pipeline::resume(a);
   expect(0, Verb::recopy, back);
   mirror = start_mirror(*this, back);
@@ -401,6 +402,7 @@ TEST_CASE("a purged topic is copied during a hold, and its deletions wait only f
   Pair pair({.transaction_timeout = 1h});
   pair.create_orders({{"retention.ms", "-1"}});
   pair.a.create_topic("output", 1, 1);
+  pair.forth.config.offset_hold = 20min;
   pair.start();
   Pipeline::hang(pair, pair.a, "output");
   pair.a.append_aborted(orders, 30'000);

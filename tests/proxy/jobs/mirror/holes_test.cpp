@@ -39,6 +39,16 @@ struct BusyPair : Pair {
 
 }  // namespace
 
+TEST_CASE("the mirror pipelines only through a path that passes on a broker's close") {
+  BusyPair pair;
+  const bool stays_open = pair.b.has_gateway_that_stays_open = GENERATE(false, true);
+  pair.start();
+  const auto load = pair.commit_every(30ms);
+  pair.run_for(30s);
+  CHECK(pair.has_logged("pipelining holes") == !stays_open);
+  CHECK(pair.has_logged("holes are not pipelined") == stays_open);
+}
+
 TEST_CASE("status says when the mirror never catches up, and committing less often cures it") {
   BusyPair pair;
   pair.start();

@@ -162,11 +162,11 @@ TEST_CASE_METHOD(Pair, "the old source keeps its history after the late copy has
   expect(0, Verb::promote, forth);
   expect(0, Verb::reverse, back);
   REQUIRE(copy_once(route(b, c)) == 0);
-  expect(0, Verb::failover, back);
-  expect(0, Verb::failover, route(b, c));
+  expect(0, Verb::forced_failover, accepting(back, "may_skip"));  // no mirror has reported yet
+  expect(0, Verb::forced_failover, route(b, c));
   expect(0, Verb::reverse, route(c, b));
   copy_once(forth);  // a forgotten mirror takes it over
-  run(Verb::failover, forth);
+  run(Verb::forced_failover, forth);
   REQUIRE(state(b, "orders") == State::promoted);
   expect(0, Verb::reverse, back);
   back.config.follow_log_start = true;
@@ -178,7 +178,7 @@ TEST_CASE_METHOD(Pair, "the old source keeps its history after the late copy has
 TEST_CASE("a recopy refuses to delete the history, and copies everything once that is gone") {
   Pair pair;
   start_late(pair);
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   pair.fill(pair.a, orders, 1);
   CHECK_THAT(pair.expect(3, Verb::recopy, pair.back), mentions("offset 10 of orders-0"));
   CHECK(pair.a.read(orders).size() == 21);
@@ -240,7 +240,7 @@ TEST_CASE("a failover sets a group that is before a late copy to its start, and 
   pair.run_for(10s);
   CHECK(pair.verify(pair.forth) != 0);
   pair.a.stop();
-  const auto text = pair.expect(0, Verb::failover, pair.forth);
+  const auto text = pair.expect(1, Verb::failover, pair.forth);
   CHECK_THAT(text, mentions("group billing is at offset 3 of orders-0, and resumes at 10") && !mentions("search"));
   CHECK_THAT(text, !mentions("delete"));
   CHECK((pair.b.committed("billing", orders) == 10 && pair.b.committed("search", orders) == 15));

@@ -79,7 +79,7 @@ TEST_CASE("a topic that `reverse` has just made a copy does not return to the cl
   auto& c = pair.add(named("c"));
   pair.create_orders();
   REQUIRE(pair.copy_once(pair.forth) == 0);
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
   pair.expect(0, Verb::promote, route(pair.b, c));
   pair.expect(0, Verb::reverse, route(c, pair.b));
@@ -167,10 +167,10 @@ TEST_CASE("a pattern never writes to the topic that its source descends from") {
   auto back = pair.back;
   SECTION("two sites mirror each other") {}
   SECTION("the copy is promoted") {
-    pair.expect(0, Verb::failover, pair.forth);
+    pair.expect(0, Verb::forced_failover, pair.forth);
   }
   SECTION("a copy of the promoted copy") {
-    pair.expect(0, Verb::failover, pair.forth);
+    pair.expect(0, Verb::forced_failover, pair.forth);
     REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
     back = route(c, pair.a);
   }

@@ -51,7 +51,7 @@ TEST_CASE("a log whose broker has forgotten the leader epoch is copied to and fa
   REQUIRE(pair.has_copy(pair.a, pair.b));
   pair.b.forget_leader_epoch(orders);
   pair.b.forget_leader_epoch({proxy::records_topic_name, 0});
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
 }
 
 TEST_CASE("a record without a key is copied right after its topic has stopped being compacted") {
@@ -122,7 +122,7 @@ TEST_CASE("a topic with two leading underscores is copied if it is named, and li
   pair.forth.config.topics.emplace_back("__connect-offsets");
   pair.start();
   REQUIRE(pair.has_copy(pair.a, pair.b, "__connect-offsets"));
-  pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth);
+  pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth);
   CHECK(pair.state(pair.b, "__connect-offsets") == State::promoted);
 }
 

@@ -17,7 +17,7 @@ Cluster& OperatorWalk::any_cluster(const Cluster* other_than) {
 }
 
 Route OperatorWalk::route_between(Cluster& from, Cluster& to) {
-  auto path = route(from, to);
+  auto path = default_route(from, to);
   path.config.topics = {topics};
   path.config.group = "mirrorpid-side-" + to.options().name;
   path.config.acls = false;
@@ -67,7 +67,7 @@ void OperatorWalk::step() {
   switch (world_.clock.random() % 14) {
     case 0: return command(Verb::promote, from, to);
     case 1:
-    case 2: return command(Verb::failover, from, to);
+    case 2: return command(one_in(4) ? Verb::failover : Verb::forced_failover, from, to);
     case 3: return command(Verb::reverse, from, to);
     case 4: return command(one_in(2) ? Verb::release : Verb::reverse, from, to);
     case 5:
@@ -169,7 +169,7 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
   offer("delete it at the destination", [&] { remove(false); });
   offer("delete the topic at the destination", [&] { remove(text.find("Only if nobody needs") != std::string::npos); });
   offer("`mirrorpid release`", [&] { command(Verb::release, from, to); });
-  offer("`mirrorpid failover` makes", [&] { command(Verb::failover, from, to); });
+  offer("`mirrorpid failover` makes", [&] { command(Verb::forced_failover, from, to); });
   offer("`mirrorpid reverse` to this destination", [&] { command(Verb::reverse, from, to); });
   offer("`mirrorpid reverse` with --from and --to swapped", [&] { command(Verb::reverse, to, from); });
   offer("repeat it with --recopy", [&] { command(Verb::recopy, from, to); });

@@ -64,7 +64,7 @@ TEST_CASE("a second standby says that its source has moved elsewhere") {
   Triple triple(secured);
   triple.expect(0, Verb::promote, triple.forth);
   SECTION("while that is fenced") {
-    CHECK_THAT(triple.expect(0, Verb::failover, triple.to_c),
+    CHECK_THAT(triple.expect(1, Verb::forced_failover, triple.to_c),
                mentions("a promotion to another cluster") && !mentions("would lose nothing"));
   }
   SECTION("when that is a copy, without write access") {
@@ -73,13 +73,13 @@ TEST_CASE("a second standby says that its source has moved elsewhere") {
     CHECK(triple.status(triple.to_c).reasons == Codes{"acls"});
     if (GENERATE(true, false)) {
       triple.a.stop();
-      CHECK_THAT(triple.expect(0, Verb::failover, triple.to_c), mentions("itself a copy"));
+      CHECK_THAT(triple.expect(0, Verb::forced_failover, triple.to_c), mentions("itself a copy"));
       triple.c.remove_acl(deny(app, Operation::write, "orders"));
     } else {
       const auto from_b = route(triple.b, triple.c);
       REQUIRE(triple.copy_once(from_b) == 0);
       CHECK(triple.status(from_b).is_ready());
-      triple.expect(0, Verb::failover, from_b);
+      triple.expect(0, Verb::forced_failover, from_b);
     }
     CHECK(triple.c.accepts_writes(app, orders));
   }
@@ -162,7 +162,7 @@ TEST_CASE("the middle of a chain is not promoted from, and passes the real setti
     pair.expect(0, Verb::promote, onward);
   }
   SECTION("by failover") {
-    pair.expect(0, Verb::failover, onward);
+    pair.expect(0, Verb::forced_failover, onward);
   }
   CHECK(c.topic_config("orders").value("retention.ms") == "86400000");
   CHECK(c.topic_config("orders").value("message.timestamp.type") == "LogAppendTime");
@@ -177,7 +177,7 @@ TEST_CASE("a source that was once a copy, and never promoted, loses no old recor
   pair.a.alter_config("orders", {{{"retention.ms", retention}}});
   pair.fill(pair.a, orders, 10, pair.clock.timestamp() - 30 * 86'400'000LL);
   pair.start();
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   CHECK(pair.b.topic_config("orders").value("retention.ms") == retention);
   CHECK(pair.b.read(orders).size() == 10);
 }
@@ -279,7 +279,7 @@ TEST_CASE("a standby that is wiped under a running mirror is filled again") {
   REQUIRE(pair.has_copy(pair.a, pair.b));
   pair.run_for(2min);
   pair.expect_status({});
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   CHECK(pair.b.committed("billing", orders) == 7);
   CHECK(pair.b.accepts_writes(app, orders));
 }
@@ -288,7 +288,7 @@ TEST_CASE("after a failover test, --recopy does not delete the live topic") {
   Pair pair;
   pair.create_orders();
   pair.start();
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   pair.fill(pair.a, orders, 10);
   const auto id = pair.a.topic_id("orders");
   const bool is_written = GENERATE(true, false);
@@ -357,6 +357,7 @@ TEST_CASE("a topic without ACLs gets none from the fence, which would close it t
   for (const auto& acl : kafka::Acls(pair.a.acls()))
     if (acl.resource == Acl::Resource::topic) pair.a.remove_acl(acl);
   pair.a.create_topic("orders", 1, 1);
+  pair.forth.config.accepted = {"open_copy"};  // brokers hide that the source allows everyone
   pair.start();
   pair.expect(0, Verb::promote, pair.forth);
   CHECK(pair.a.may("User:reader", Acl::Resource::topic, "orders", Operation::read));

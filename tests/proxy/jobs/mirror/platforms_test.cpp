@@ -116,7 +116,7 @@ TEST_CASE("a destination without markers takes a topic without holes, which need
   pair.start();
   CHECK(pair.status(pair.forth).notes.contains("missing_api"));
   pair.expect_status({});
-  const auto verb = GENERATE(Verb::promote, Verb::promote_unfenced, Verb::failover);
+  const auto verb = GENERATE(Verb::promote, Verb::promote_unfenced, Verb::forced_failover);
   CHECK_THAT(pair.expect(0, verb, pair.forth),
              mentions(verb == Verb::promote ? "does not offer WriteTxnMarkers" : "could still be appended"));
   CHECK(pair.record(pair.b, "orders").value().cutover.offsets == std::vector<std::int64_t>{20});
@@ -352,7 +352,7 @@ TEST_CASE("a promotion finishes if the destination ignores a restored setting, a
   pair.b.ignored_settings = {"compression.type"};
   pair.create_orders({{"compression.type", "lz4"}});
   pair.start();
-  CHECK_THAT(pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth),
+  CHECK_THAT(pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth),
              mentions("compression.type is producer instead of lz4"));
 }
 

@@ -21,7 +21,7 @@ constexpr const char* group = "billing";
 
 // The topics of the operator's walk have mirrors of their own.
 Route main_route(Cluster& from, Cluster& to) {
-  auto path = route(from, to);
+  auto path = default_route(from, to);
   path.config.exclude = {OperatorWalk::topics};
   return path;
 }

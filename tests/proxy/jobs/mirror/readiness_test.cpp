@@ -22,7 +22,7 @@ TEST_CASE("a new copy is as strong as its source, and promotion restores min.ins
   pair.start();
   CHECK(pair.b.replicas(orders).size() == 2);
   CHECK_FALSE(pair.status(pair.forth).notes.contains("weaker_copy"));
-  pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth);
+  pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth);
   CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "2");
 }
 
@@ -56,11 +56,11 @@ TEST_CASE("a partition under min.insync.replicas is not ready, and failover open
   pair.b.stop_broker(node);
   CHECK_THAT(pair.expect_status({"unavailable"}), mentions("orders-0"));
   pair.expect(3, Verb::promote, pair.forth);
-  CHECK_THAT(pair.expect(1, Verb::failover, pair.forth), mentions("orders-0"));
+  CHECK_THAT(pair.expect(1, Verb::forced_failover, pair.forth), mentions("orders-0"));
   CHECK(pair.b.accepts_writes(app, healthy));
 
   pair.b.start_broker(node);
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   CHECK(pair.b.accepts_writes(app, orders));
 }
 
@@ -72,7 +72,7 @@ TEST_CASE("topic records under min.insync.replicas are not ready, and failover n
   const auto node = replica_of(pair.b, records_log, pair.b.replicas(orders));
   pair.b.stop_broker(node);
   pair.expect_status({"unavailable"});
-  CHECK_THAT(pair.expect(3, Verb::failover, pair.forth),
+  CHECK_THAT(pair.expect(3, Verb::forced_failover, pair.forth),
              mentions("__mirrorpid_topics") && mentions("NOT_ENOUGH_REPLICAS"));
 
   if (GENERATE(true, false))
@@ -80,7 +80,7 @@ TEST_CASE("topic records under min.insync.replicas are not ready, and failover n
   else
     pair.b.alter_config(records_log.topic, {{{"min.insync.replicas", "2"}}});
   pair.expect_status({});
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
 }
 
 TEST_CASE("a destination where groups cannot commit is not ready") {
@@ -239,7 +239,7 @@ TEST_CASE("the ACLs of a recreated source do not open the old copy") {
   pair.a.add_acl(acl);
   pair.run_for(3min);
   CHECK_FALSE(pair.b.may("User:new", Acl::Resource::topic, "orders", Operation::read));
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(1, Verb::failover, pair.forth);
   CHECK_FALSE(pair.b.may("User:new", Acl::Resource::topic, "orders", Operation::read));
   CHECK(pair.b.may("User:old", Acl::Resource::topic, "orders", Operation::read));
 }
@@ -262,9 +262,9 @@ TEST_CASE("a failover that releases a DENY for its own principal finishes when a
   pair.start();
   const auto node = pair.b.leader(orders);
   pair.b.stop_broker(node);
-  pair.expect(1, Verb::failover, pair.forth);
+  pair.expect(1, Verb::forced_failover, pair.forth);
   pair.b.start_broker(node);
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   CHECK(pair.b.topic_config("orders").value("retention.ms") == "86400000");
   CHECK(pair.b.acls().contains(deny(mirror_user, Operation::alter_configs, "orders")));
 }
@@ -293,7 +293,7 @@ TEST_CASE("failover deletes the padding of an unfinished first copy") {
   REQUIRE(pair.run_until([&] { return pair.b.has_topic("orders") && pair.b.log_end(orders) > 0; }));
   pair.mirror.reset();
   REQUIRE_FALSE(pair.b.read(orders).empty());
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(1, Verb::forced_failover, pair.forth);
   CHECK(pair.b.read(orders).empty());
 }
 
@@ -329,7 +329,7 @@ TEST_CASE("a principal that could not fail over is not ready") {
   CHECK(pair.status(pair.forth).reasons.contains("not_permitted"));
   pair.b.add_acl(acl);
   pair.expect_status({});
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
 }
 
 }  // namespace standby

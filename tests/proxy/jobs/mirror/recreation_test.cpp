@@ -43,7 +43,7 @@ TEST_CASE("reverse ends if it cannot record that a missing topic is to be copied
   Pair pair(secured, secured);
   move_to_b(pair);
   pair.expect(0, Verb::reverse, pair.back);
-  pair.expect(0, Verb::failover, pair.back);
+  pair.expect(0, Verb::forced_failover, accepting(pair.back, "may_skip"));  // no mirror has reported yet
   pair.b.delete_topic("orders");
   const auto command = start_command(pair, Verb::reverse, pair.forth);
   command->faults->decide = [&](const config::HostPort&, std::string_view api) {
@@ -58,7 +58,7 @@ TEST_CASE("reverse ends if it cannot record that a missing topic is to be copied
 
 TEST_CASE("a topic that was recreated after its promotion has diverged, and --recopy replaces it") {
   Pair pair(secured, secured);
-  move_to_b(pair, GENERATE(Verb::promote, Verb::failover));
+  move_to_b(pair, GENERATE(Verb::promote, Verb::forced_failover));
   const auto [records, partitions] = GENERATE(table<int, int>({{0, 1}, {30, 3}}));
   recreate_orders(pair, pair.b, records, partitions);
   CHECK(is_b_promoted(pair));
@@ -132,7 +132,8 @@ TEST_CASE("reverse changes nothing if the old source has no authorizer for the A
   CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("the destination has no authorizer"));
   CHECK(pair.state(pair.a, "orders") != State::reversing);
   pair.back.config.acls = false;
-  pair.expect(0, Verb::reverse, pair.back);
+  CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("accept open_copy"));
+  pair.expect(0, Verb::reverse, accepting(pair.back, "open_copy"));
 }
 
 TEST_CASE("the promotion of a deleted topic does not let reverse run in the wrong direction") {
@@ -160,7 +161,7 @@ TEST_CASE("discarding a promotion waits for a transaction whose marker would lan
   Pair pair;
   pair.create_orders();
   pair.start();
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   const std::vector<codec::Record> records{{pair.clock.timestamp(), "key", "value"}};
   REQUIRE(pair.b.produce_in_transaction(app, "left-open", orders, records));
   pair.b.delete_topic("orders");

@@ -47,7 +47,7 @@ TEST_CASE("a mirror's run remedies what it has not copied yet") {
   }
   SECTION("a commit") {
     pair.a.commit("billing", orders, 7);
-    pair.expect_reason("group_behind", "with --groups");
+    pair.expect_reason("group_behind", "Run `mirrorpid mirror`");
   }
   SECTION("an ACL") {
     pair.a.add_acl(allow("User:reader", Operation::read, "orders"));
@@ -167,7 +167,7 @@ TEST_CASE("groups that were never selected are selected") {
   pair.a.commit("billing", orders, 5);
   pair.forth.config.groups.clear();
   REQUIRE(pair.copy_once(pair.forth) == 0);
-  CHECK_THAT(pair.status(pair.forth).text, mentions("Select groups with --groups"));
+  CHECK_THAT(pair.status(pair.forth).text, mentions("`groups` is empty"));
   pair.forth.config.groups = {"billing"};
   REQUIRE(pair.copy_once(pair.forth) == 0);
   CHECK_FALSE(pair.status(pair.forth).notes.contains("no_groups"));
@@ -252,7 +252,7 @@ TEST_CASE("a promoted topic that was deleted is excluded, or its promotion is di
   pair.copy();
   auto one = pair.forth;
   one.config.topics = {"invoices"};
-  pair.expect(0, Verb::failover, one);
+  pair.expect(0, Verb::forced_failover, one);
   pair.b.delete_topic("invoices");
   pair.expect_reason("promoted", "Exclude it, or discard the promotion");
   if (GENERATE(true, false))
@@ -299,7 +299,7 @@ TEST_CASE("a killed cancellation is repeated") {
 
 TEST_CASE("a killed recopy is repeated with --recopy") {
   Copied pair;
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(0, Verb::forced_failover, pair.forth);
   pair.fill(pair.a, orders, 1);
   auto command = start_command(pair, Verb::recopy, pair.back);
   command->faults->decide = [](const config::HostPort&, std::string_view api) {

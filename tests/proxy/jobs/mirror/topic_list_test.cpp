@@ -38,7 +38,7 @@ struct Listed : Pair {
 
 TEST_CASE_METHOD(Listed, "a forgotten failover test is a problem once its source has grown") {
   start();
-  expect(0, Verb::failover, only(forth, "output"));
+  expect(0, Verb::forced_failover, only(forth, "output"));
   run_for(10s);
   expect_status({});
   CHECK(metric() == 1);
@@ -49,8 +49,9 @@ TEST_CASE_METHOD(Listed, "a forgotten failover test is a problem once its source
     mirror.reset();
     a.stop();
     const auto path = GENERATE(false, true) ? forth : only(forth, "orders");
-    CHECK_THAT(expect(1, Verb::failover, path), mentions("output: it was promoted, but") && mentions("orders,0,0 "));
-    expect(1, Verb::failover, path);
+    CHECK_THAT(expect(1, Verb::forced_failover, path),
+               mentions("output: it was promoted, but") && mentions("orders,0,0 "));
+    expect(1, Verb::forced_failover, path);
   }
   SECTION("the remedy is followed") {
     run_for(10s);
@@ -62,16 +63,13 @@ TEST_CASE_METHOD(Listed, "a forgotten failover test is a problem once its source
     expect_status({});
     CHECK(metric() == 1);
     a.stop();
-    expect(0, Verb::failover, forth);
+    expect(0, Verb::forced_failover, forth);
   }
 }
 
-TEST_CASE_METHOD(Listed, "a failover of all topics was a test if their source keeps growing") {
+TEST_CASE_METHOD(Listed, "a failover of all topics lacks records once their source has grown") {
   start();
-  expect(0, Verb::failover, forth);
-  process();
-  run_for(6min);
-  expect(0, Verb::failover, forth);
+  expect(0, Verb::forced_failover, forth);
   process();
   run_for(10s);
   CHECK_THAT(expect_status({"promoted"}), mentions("promote --cancel"));
@@ -107,14 +105,15 @@ TEST_CASE_METHOD(Listed, "a topic that has moved and is copied back is a problem
   expect(1, Verb::failover, forth);
 }
 
-TEST_CASE_METHOD(Listed, "a topic that leaves the selection leaves the verdict") {
+TEST_CASE_METHOD(Listed, "a topic that is excluded leaves the verdict") {
   forth.config.topics = {"orders", "output"};
+  forth.config.offset_hold = 20min;
   start();
   a.delete_topic("output");
   a.create_topic("output", 1, 1);
   process();
   REQUIRE(await_sync());
-  forth.config.topics = {"orders"};
+  forth.config.exclude = {"output"};
   expect_status({"overtaken"});
   mirror = start_mirror(*this, forth);
   run_for(30s);
@@ -178,7 +177,7 @@ TEST_CASE_METHOD(Listed, "a topic that is recreated with more partitions gets on
   run_for(1min);
   process();
   run_for(1min);
-  CHECK_THAT(expect_status({"diverged", "overtaken"}), !mentions("Wait") && !mentions("Let the mirror"));
+  CHECK_THAT(expect_status({"diverged", "group_behind"}), !mentions("Wait") && !mentions("Let the mirror"));
 }
 
 TEST_CASE_METHOD(Listed, "a transaction does not excuse a group that the mirror does not sync") {
@@ -287,7 +286,7 @@ TEST_CASE_METHOD(Listed, "status gives a running mirror the time to notice a new
   CHECK(has_all_records(a, b, "nightly"));
 }
 
-TEST_CASE_METHOD(Listed, "a list that is out of date is not Ready, and a failover does without any") {
+TEST_CASE_METHOD(Listed, "a list that is out of date is not Ready, and a failover fails without any") {
   REQUIRE(copy_once(forth) == 0);
   expect_status({});
   const auto old =
@@ -299,9 +298,9 @@ TEST_CASE_METHOD(Listed, "a list that is out of date is not Ready, and a failove
   REQUIRE(copy_once(forth) == 0);
   expect_status({});
   b.delete_topic("__mirrorpid_progress");
-  expect_status({});
+  expect_status({"outdated_list"});
   a.stop();
-  CHECK_THAT(expect(0, Verb::failover, forth), mentions("topic list lacks it"));
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("topic list lacks it"));
 }
 
 }  // namespace standby

@@ -20,7 +20,7 @@ void start_upgraded_mirror(Pair& pair) {
 TEST_CASE_METHOD(Pair, "after a promotion, a pattern copies into a recreated former source, or nothing passes") {
   create_orders();
   REQUIRE(copy_once(forth) == 0);
-  expect(0, Verb::failover, forth);
+  expect(0, Verb::forced_failover, forth);
   b.create_topic("other", 1, 1);
   const bool is_recreated = GENERATE(true, false);
   if (is_recreated) a.delete_topic("orders");
@@ -30,7 +30,7 @@ TEST_CASE_METHOD(Pair, "after a promotion, a pattern copies into a recreated for
   CHECK(a.read(orders).size() == (is_recreated ? 100 : 10));
   CHECK(status(back).is_ready() == is_recreated);
   b.stop();
-  expect(is_recreated ? 0 : 1, Verb::failover, back);
+  expect(is_recreated ? 0 : 1, Verb::forced_failover, back);
 }
 
 TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fails a failover") {
@@ -62,7 +62,7 @@ TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it
   fill(a, orders, 10);
   copy_once(forth);
   a.stop();
-  const int code = is_finished ? 0 : 1;
+  int code = is_finished ? 0 : 1;
   SECTION("the first run is killed") {
     interrupt(Verb::failover, forth, [&] { return state(b, "orders") == State::committed; });
   }
@@ -72,6 +72,7 @@ TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it
   }
   SECTION("applications have written before the first run") {
     fill(b, orders, 100);
+    code = 1;  // for their records
   }
   const auto output = expect(code, Verb::failover, forth);
   CHECK((output.find("first copy is not finished") == std::string::npos) == is_finished);
@@ -141,7 +142,7 @@ TEST_CASE_METHOD(Pair, "a forgotten mirror does not bring back a live topic that
   create_orders();
   forth.config.topics = {"orders"};
   start();
-  expect(0, Verb::failover, forth);
+  expect(0, Verb::forced_failover, forth);
   fill(a, orders, 5);
   expect(0, Verb::recopy, back);
   b.delete_topic("orders");

@@ -85,7 +85,7 @@ TEST_CASE_METHOD(InWaves, "a rewind ends with the copied records although the gr
   }
   b.commit("billing", orders, 40);
   const auto outcome = run(Verb::failover, forth);
-  CHECK(outcome.exit_code == 0);
+  CHECK(outcome.exit_code == (is_repeated ? 0 : 1));
   CHECK_THAT(all_findings_of(outcome), mentions("' orders,0,11 > positions.csv"));
 }
 
@@ -104,12 +104,14 @@ TEST_CASE_METHOD(InWaves, "each wave of a failover fails with the rewind, in eit
   auto waves = std::array{wave("invoices"), wave("orders")};
   if (GENERATE(false, true)) std::swap(waves[0], waves[1]);
   for (const auto& path : {waves[0], waves[1], waves[1]}) {
-    CHECK_THAT(expect(1, Verb::failover, path), mentions("invoices: group offsets have") && mentions("orders,0,11 "));
+    CHECK_THAT(expect(1, Verb::forced_failover, path),
+               mentions("invoices: group offsets have") && mentions("orders,0,11 "));
     run_for(1min);
   }
 }
 
 TEST_CASE_METHOD(InWaves, "a recreated topic that has been stopped for a while still gets an exact rewind") {
+  forth.config.offset_hold = 20min;
   start();
   a.delete_topic(invoices.topic);
   a.create_topic(invoices.topic, 1, 1);
@@ -151,9 +153,9 @@ TEST_CASE_METHOD(InWaves, "a copy that no mirror selects any more is promoted, a
   forth.config.topics = {"orders"};  // a later edit keeps the age
   restart_without("nothing");
   run_for(1h);
-  expect_status({});
+  expect_status({"deselected"});
   a.stop();
-  const auto text = expect(0, Verb::failover, wave(".*"));
+  const auto text = expect(1, Verb::failover, wave(".*"));
   CHECK_THAT(text, mentions("invoices: no running mirror selects it any more") && mentions("(2.0 h ago)"));
   CHECK(state(b, "invoices") == State::promoted);
 }
@@ -169,7 +171,7 @@ TEST_CASE_METHOD(InWaves, "a topic counts for as long as an instance with an ear
   CHECK_THAT(expect(1, Verb::failover, wave(".*")), mentions("have overtaken") && !mentions("mirror selects"));
 }
 
-TEST_CASE_METHOD(InWaves, "a topic leaves the verdict ten minutes after the last instance that selects it") {
+TEST_CASE_METHOD(InWaves, "a topic is deselected ten minutes after the last instance that selects it") {
   overtake();
   auto old = std::move(mirror);
   forth.config.topics = {"orders"};
@@ -177,12 +179,12 @@ TEST_CASE_METHOD(InWaves, "a topic leaves the verdict ten minutes after the last
   old.reset();
   run_for(11min);
   a.stop();
-  CHECK_THAT(expect(0, Verb::failover, wave(".*")), mentions("invoices: no running mirror selects"));
+  CHECK_THAT(expect(1, Verb::failover, wave(".*")), mentions("invoices: no running mirror selects"));
 }
 
 TEST_CASE_METHOD(InWaves, "a failover of promoted topics says since when nothing was copied") {
   start();
-  CHECK_THAT(run(Verb::failover, forth).report.advice, mentions("If this is a test, do neither"));
+  expect(0, Verb::forced_failover, forth);
   mirror.reset();
   process();
   run_for(3h);
@@ -242,13 +244,13 @@ TEST_CASE_METHOD(InWaves, "a group that has moved before a topic was overtaken n
   expect(0, Verb::promote, wave("clicks"));
   const bool is_tested = GENERATE(false, true);
   if (is_tested)
-    expect(0, Verb::failover, wave("invoices"));
+    expect(0, Verb::forced_failover, wave("invoices"));
   else
     Pipeline::hang(*this, a, "invoices");
   process();
   await_sync();
   a.stop();
-  CHECK_THAT(expect(1, Verb::failover, forth),
+  CHECK_THAT(expect(1, Verb::forced_failover, forth),
              mentions(is_tested ? "orders,0,0 " : "orders,0,11 ") && !mentions("--group=counting"));
 }
 
@@ -286,7 +288,7 @@ TEST_CASE_METHOD(InWaves, "another mirror's overtaken topic changes neither the 
 
 TEST_CASE_METHOD(InWaves, "a promotion does not move a group past output that a promoted topic lacks") {
   start();
-  expect(0, GENERATE(Verb::failover, Verb::release), wave("invoices"));
+  expect(0, GENERATE(Verb::forced_failover, Verb::release), wave("invoices"));
   if (GENERATE(false, true)) mirror.reset();
   process();
   run_for(10s);
@@ -315,7 +317,7 @@ TEST_CASE_METHOD(InWaves, "a promotion does not move a group past output that th
 
 TEST_CASE_METHOD(InWaves, "a discarded failover test counts until its new copy has caught up") {
   start();
-  expect(0, Verb::failover, wave("invoices"));
+  expect(0, Verb::forced_failover, wave("invoices"));
   Pipeline::hang(*this, a, "invoices");
   process();
   await_sync();
@@ -346,7 +348,7 @@ TEST_CASE_METHOD(InWaves, "the copy of a mirror that was removed is named with i
   other.reset();
   run_for(2h);
   a.stop();
-  CHECK_THAT(expect(0, Verb::failover, wave(".*")), mentions("invoices: no running mirror") && mentions("(2.0 h ago)"));
+  CHECK_THAT(expect(1, Verb::failover, wave(".*")), mentions("invoices: no running mirror") && mentions("(2.0 h ago)"));
 }
 
 TEST_CASE_METHOD(InWaves, "a promotion without a fence closes the gaps of its topics") {

@@ -96,7 +96,7 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
     world.run_for(30s);
     auto route = standby::route(world.a, world.b);
     route.config.topics = {"early"};
-    REQUIRE(world.run(standby::Verb::failover, route).exit_code == 0);
+    REQUIRE(world.run(standby::Verb::forced_failover, route).exit_code == 0);
     code = "promoted";
     remedy = [&] { use_file({".*"}, {"early"}); };
   }

@@ -9,15 +9,25 @@ namespace {
 
 namespace cutover = proxy::cutover;
 
-constexpr std::array verb_names{"promote",          "promote --prepare",  "promote --commit",
-                                "promote --cancel", "promote --no-fence", "failover",
-                                "reverse",          "reverse --recopy",   "release"};
+constexpr std::array verb_names{"promote",
+                                "promote --prepare",
+                                "promote --commit",
+                                "promote --cancel",
+                                "promote --no-fence",
+                                "failover",
+                                "failover --accept source_responds",
+                                "reverse",
+                                "reverse --recopy",
+                                "release",
+                                "release --discard"};
 
 std::unique_ptr<cutover::Operation> make_operation(Verb verb, cutover::Context& context) {
   switch (verb) {
     case Verb::cancel: return make_cancellation(context);
-    case Verb::failover: return make_failover(context);
+    case Verb::failover:
+    case Verb::forced_failover: return make_failover(context);
     case Verb::release: return make_release(context);
+    case Verb::discard: return make_discard(context);
     case Verb::reverse:
     case Verb::recopy: return make_reversal(context, {verb == Verb::recopy, ""});
     default:
@@ -92,6 +102,7 @@ class Command final : public CommandProcess {
 }  // namespace
 
 std::unique_ptr<CommandProcess> start_command(World& world, Verb verb, Route route) {
+  if (verb == Verb::forced_failover) route.config.accepted.insert("source_responds");
   return std::make_unique<Command>(world, verb, std::move(route));
 }
 

@@ -42,6 +42,17 @@ Route route(Cluster& from, Cluster& to) {
   return result;
 }
 
+Route default_route(Cluster& from, Cluster& to) {
+  auto result = route(from, to);
+  result.config.has_default_groups = true;
+  return result;
+}
+
+Route accepting(Route route, const std::string& code) {
+  route.config.accepted.insert(code);
+  return route;
+}
+
 Route merge_route(World& world, Cluster& from, Cluster& to, const std::string& source_id) {
   auto result = route(from, to);
   auto& merge = result.merge.emplace();

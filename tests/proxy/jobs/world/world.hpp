@@ -52,11 +52,28 @@ struct Route {
 
 // Selects all topics and groups, and ACLs if both clusters have an authorizer.
 Route route(Cluster& from, Cluster& to);
+// The same without the key `groups`.
+Route default_route(Cluster& from, Cluster& to);
+// With --accept.
+Route accepting(Route route, const std::string& code);
 
 // A merge of all topics, through a listener of a source that owns its region.
 Route merge_route(World& world, Cluster& from, Cluster& to, const std::string& source_id = {});
 
-enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy, release };
+// A forced failover has --accept source_responds.
+enum class Verb {
+  promote,
+  prepare,
+  commit,
+  cancel,
+  promote_unfenced,
+  failover,
+  forced_failover,
+  reverse,
+  recopy,
+  release,
+  discard
+};
 
 struct Outcome {
   int exit_code = -1;
