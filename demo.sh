@@ -80,7 +80,7 @@ CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh)
 export CMAKE_BUILD_PARALLEL_LEVEL
 if ! cmake --workflow --preset demo </dev/null 2>&1 | tee "$log" | show_progress; then
   tail -n 60 "$log" >&2
-  fail_with_container_commands "the build failed (log: $log). It needs the packages of scripts/packages-build.txt."
+  fail_with_container_commands "the build failed (log: $log). It needs GCC 16, CMake 4.4 and scripts/packages-build.txt."
 fi
 
 exec "${demo[@]}"

@@ -159,7 +159,6 @@ part_default() {
   build_program
   in_background build build-release release
   step format check 1800 scripts/check_format.sh
-  step install-linters build 3600 scripts/install_linters.sh
   for checker in ruff mypy shellcheck; do
     step "$checker" check 1800 scripts/lint.py --only "$checker"
   done
@@ -182,7 +181,6 @@ checks_without_waits() {
 }
 
 part_rest() {
-  step install-linters build 3600 scripts/install_linters.sh
   build build-release release
   in_background checks_without_waits
   # Three at a time, because a module waits for its brokers for most of its time.
@@ -285,7 +283,6 @@ part_deployment() {
 part_compilers() {
   step configure build 3600 bash -c 'cmake --preset release && cmake --preset dev'
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" --alone
-  step compile-debian13 build 10800 scripts/compile_debian13.py
   step arm64-sysroot build 3600 scripts/arm64_sysroot.sh
   build build-arm64 arm64
   unit_tests unit-tests-arm64 arm64
@@ -310,10 +307,11 @@ packages=(build test lint)
 [[ " ${parts[*]}" =~ \ (kafka-|module|installation|compilers) ]] && packages+=(package all)
 [[ " ${parts[*]}" =~ \ deployment ]] && packages+=(package deployment)
 printf '[%4d s] packages\n' $SECONDS
-if ! scripts/install.sh "${packages[@]}"; then
+if ! scripts/install.sh "${packages[@]}" || ! scripts/install_python_packages.sh; then
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
 fi
+export PATH=$PWD/build/venv/bin:$PATH
 
 for part in "${parts[@]}"; do
   logs=build/test-logs/$part

@@ -1,5 +1,4 @@
-# CONFIG: CMake 3.31 warns about its own, older module otherwise (CMP0167).
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
+find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(yaml-cpp REQUIRED)

@@ -1,5 +1,5 @@
 # What every target of ours links: warnings, hardening and, when SANITIZE names some, sanitizers.
-option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12 or clang 19" OFF)
+option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 16 or clang 22" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
 
@@ -8,8 +8,11 @@ option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DBOOST_DISABLE_ASSERTS")
 set(CMAKE_CXX_FLAGS_DEBUG "-g1")
 
+# There are no modules, and looking for them would preprocess every file once more.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+
 add_library(dev INTERFACE)
-target_compile_features(dev INTERFACE cxx_std_20)
+target_compile_features(dev INTERFACE cxx_std_23)
 target_include_directories(dev INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(dev INTERFACE -Wall -Wextra -Wpedantic -Wconversion)
 # Where files are compiled together, one file's constant would count as shadowed by the variables of the next.
@@ -17,11 +20,11 @@ set(is_unity "$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>")
 target_compile_options(dev INTERFACE "$<$<NOT:${is_unity}>:-Wshadow>"
                        "$<$<AND:${is_unity},$<CXX_COMPILER_ID:GNU>>:-Wshadow=local;-Wno-subobject-linkage>")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Not ours: std::stable_sort of libstdc++ 12, and the macros of librdkafka's rd_kafka_producev.
-  target_compile_options(dev INTERFACE -Wno-deprecated-declarations -Wno-gnu-statement-expression-from-macro-expansion)
+  # Not ours: the macros of librdkafka's rd_kafka_producev.
+  target_compile_options(dev INTERFACE -Wno-gnu-statement-expression-from-macro-expansion)
 endif()
 # Only for the compilers that CI runs: a warning that CI cannot see must not stop a user's build.
-if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)")
+if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)")
   target_compile_options(dev INTERFACE -Werror)
 endif()
 

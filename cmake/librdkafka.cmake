@@ -1,6 +1,6 @@
 # Builds a pinned, static librdkafka once per user and system release, and sets `librdkafka_prefix`.
 # `cmake -P cmake/librdkafka.cmake` fills the cache without configuring the project.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")

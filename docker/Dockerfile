@@ -3,8 +3,10 @@
 
 FROM debian:trixie-slim AS build
 WORKDIR /src
-COPY scripts/install.sh scripts/jobs.sh scripts/packages-build.txt scripts/
-RUN scripts/install.sh build \
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY .python-version .
+COPY scripts/install.sh scripts/install_toolchain.sh scripts/jobs.sh scripts/packages-build.txt scripts/
+RUN scripts/install_toolchain.sh \
  && rm -rf /var/lib/apt/lists/*
 COPY cmake/hardening.cmake cmake/librdkafka.cmake cmake/
 COPY cmake/librdkafka cmake/librdkafka

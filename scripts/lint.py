@@ -14,12 +14,11 @@ import time
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
-PYTHON_TOOLS = REPOSITORY / "build/lint-venv/bin"
+PYTHON_TOOLS = REPOSITORY / "build/venv/bin"
 CHECKERS = ("clang-tidy", "ruff", "mypy", "shellcheck")
 IGNORED_FOLDER = re.compile(r"build(-[^/]*)?|\.(?!ci$)[^/]+|.*/node_modules")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
-# Version 22 skips the declarations of system headers, and so takes a third of the time. Debian 12 and 13 have it.
-CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
+CLANG_TIDY = "clang-tidy-22"
 # Only the version of clang that wrote a precompiled header can read it.
 PRECOMPILED_HEADER = re.compile(r" -Xclang -include(-pch)? -Xclang \S*/cmake_pch\.hxx\S*")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "mirrorpid/clang-tidy"
@@ -149,7 +148,7 @@ def passes(command: list[str], mark: Path | None, build: Path) -> bool:
     try:
         result = subprocess.run(command, cwd=REPOSITORY, capture_output=True, errors="replace", check=False)
     except FileNotFoundError:
-        print(f"{command[0]} is missing: run scripts/install_linters.sh", flush=True)
+        print(f"{command[0]} is missing: run scripts/install_python_packages.sh", flush=True)
         return False
     if result.returncode != 0:
         print(result.stdout + result.stderr, flush=True)

@@ -20,7 +20,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 site.addsitedir("/usr/lib/python3/dist-packages")  # apt's libraries, if python3 is not the system's
-import yaml  # type: ignore[import-untyped]
+import yaml
 
 from scripts.package.describe import describe
 

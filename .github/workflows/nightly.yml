@@ -24,13 +24,16 @@ jobs:
       # Podman and the emulated guest create namespaces and devices, and Podman's store cannot lie on an overlay.
       container-options: --privileged --volume /var/lib/containers
 
-  readme:  # as a new user: without a cache, and with nothing installed first
+  readme:  # as a new user: without a cache, and with only the toolchain installed first
     runs-on: ubuntu-24.04
     container: {image: "debian:trixie", options: --init --shm-size 2g}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false}
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476  # v3.0.0
+        with: {init-shell: none, generate-run-shell: false}
+      - run: scripts/install_toolchain.sh test
       - run: HOME=/root ./demo.sh
       - run: HOME=/root ./test.sh
       - if: failure()

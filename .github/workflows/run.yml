@@ -40,7 +40,7 @@ jobs:
 
       - name: Install Go for the tests with franz-go
         uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c  # v6.4.0
-        with: {go-version: "1.26", cache: false}
+        with: {go-version: "1.27", cache: false}
       # The chart's tests can install these programs themselves, but they skip if that fails. This step fails instead.
       - name: Install Helm, etcd and the API server for the chart's tests
         id: chart
@@ -58,6 +58,7 @@ jobs:
           done
         env:
           PREFIX: ${{ steps.chart.outputs.environment-path }}
+      - run: scripts/install_toolchain.sh test
 
       # A saved cache cannot be changed, so each run restores the newest cache and saves it under a new key.
       - name: Restore the compiler's output

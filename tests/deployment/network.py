@@ -1,7 +1,6 @@
 """A network namespace without a route out, in which a tap device leads to the guest."""
 
 import contextlib
-import ctypes
 import os
 
 from tests.deployment.host import run
@@ -10,20 +9,13 @@ from tests.end_to_end import kafka
 TAP = "guest"
 HOST, GUEST = "10.200.0.1", "10.200.0.2"
 PODS, SERVICES = "10.201.0.0/24", "10.202.0.0/24"
-_CLONE_NEWNET = 0x40000000
-
-
-def _call_libc(name, *arguments):
-    """Debian 12's Python has neither os.unshare nor os.setns."""
-    if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments) != 0:
-        raise OSError(ctypes.get_errno(), f"{name}: {os.strerror(ctypes.get_errno())}")
 
 
 @contextlib.contextmanager
 def namespace():
     """Holds this thread, and the threads and processes that it starts. Nothing can be downloaded meanwhile."""
     with open("/proc/thread-self/ns/net") as original:
-        _call_libc("unshare", _CLONE_NEWNET)
+        os.unshare(os.CLONE_NEWNET)
         try:
             run("ip", "link", "set", "lo", "up")
             run("ip", "tuntap", "add", TAP, "mode", "tap")
@@ -33,7 +25,7 @@ def namespace():
                 run("ip", "route", "add", addresses, "via", GUEST)
             yield
         finally:
-            _call_libc("setns", original.fileno(), _CLONE_NEWNET)
+            os.setns(original, os.CLONE_NEWNET)
 
 
 class Broker(kafka.Cluster):

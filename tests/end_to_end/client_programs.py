@@ -137,7 +137,7 @@ class Librdkafka(Client):
 
 def build_go(module):
     """The directory with the programs of a Go module."""
-    _require(["go", "version"], (1, 26))
+    _require(["go", "version"], (1, 27))
     sources = sorted(path for path in module.rglob("*") if path.is_file())
     digest = hashlib.sha256(b"".join(path.read_bytes() for path in sources)).hexdigest()[:12]
     build = ["env", "GOTOOLCHAIN=local", "go", "build", "-C", module]  # not with another Go, which it fetches
@@ -209,13 +209,13 @@ def all_clients():
         Java("Java", "4.4.0", group_protocol="consumer"),
         Java("Java", "3.9.2", is_short=True),
         Librdkafka("librdkafka", _installed_librdkafka(), is_short=True),
-        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.1"),
-        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.1", group_protocol="consumer"),
-        Go("franz", "franz-go", "1.22.3"),
+        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.2"),
+        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.2", group_protocol="consumer"),
+        Go("franz", "franz-go", "1.22.6"),
         Go("sarama", "Sarama", "1.61.1"),
         KafkaGo("kafkago", "segmentio/kafka-go", "0.4.51"),
-        Python("kafka_python_job.py", "kafka-python", "kafka-python", "3.0.12"),
-        Python("aiokafka_job.py", "aiokafka", "aiokafka", "0.14.0"),
+        Python("kafka_python_job.py", "kafka-python", "kafka-python", "3.0.13"),
+        Python("aiokafka_job.py", "aiokafka", "aiokafka", "0.15.0"),
         JavaScript("kafkajs_job.mjs", "kafkajs", "2.2.4"),
         Platformatic("platformatic_job.mjs", "@platformatic/kafka", "1.35.0", node=20),
     ]

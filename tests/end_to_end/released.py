@@ -19,7 +19,7 @@ _VARIABLE = "MIRRORPID_RELEASED_0_10"
 
 _BUILD_OPTIONS = (
     # The tests need a release's behaviour and not its speed, so they take the quickest build: clang, unoptimised.
-    "-DCMAKE_CXX_COMPILER=clang++-19",
+    "-DCMAKE_CXX_COMPILER=clang++-22",
     "-DCMAKE_BUILD_TYPE=None",
     "-DWARNINGS_ARE_ERRORS=OFF",  # newer compilers may warn about code that can no longer be changed
 )

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 add_library(dev INTERFACE)
 foreach(name Boost::headers Boost::json fmt::fmt)

@@ -23,7 +23,7 @@ class ExemptList(unittest.TestCase):
         self.assertEqual([], stale, "rename or delete these lines of scripts/lint-exempt.txt")
 
 
-@unittest.skipUnless(lint.PYTHON_TOOLS.is_dir(), "run scripts/install_linters.sh first")
+@unittest.skipUnless(lint.PYTHON_TOOLS.is_dir(), "run scripts/install_python_packages.sh first")
 class Checkers(unittest.TestCase):
     def setUp(self):
         """A small repository without git, with the real script and configuration."""
@@ -33,10 +33,10 @@ class Checkers(unittest.TestCase):
         for name in ("scripts/lint.py", ".clang-tidy", ".ruff.toml", ".mypy.ini"):
             shutil.copy(lint.REPOSITORY / name, self.root / name)
         source = str(self.root / "proxy/new.cpp")
-        arguments = ["clang++-19", "-std=c++20", f"-I{self.root}", "-c", source]
+        arguments = ["clang++-22", "-std=c++23", f"-I{self.root}", "-c", source]
         commands = [{"directory": str(self.root), "file": source, "arguments": arguments}]
         self.write("build/dev/compile_commands.json", json.dumps(commands))
-        (self.root / "build/lint-venv").symlink_to(lint.PYTHON_TOOLS.parent)
+        (self.root / "build/venv").symlink_to(lint.PYTHON_TOOLS.parent)
 
     def write(self, name, text):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -69,7 +69,7 @@ class Checkers(unittest.TestCase):
     def test_files_that_are_compiled_together_are_all_checked_and_analysed(self):
         unity = self.root / "build/dev/Unity/unity_0_cxx.cxx"
         self.write(unity, "".join(f'#include "{self.root}/proxy/{name}.cpp"\n' for name in ("old", "one", "two")))
-        command = f"clang++-19 -std=c++20 -I{self.root} -c {unity}"
+        command = f"clang++-22 -std=c++23 -I{self.root} -c {unity}"
         entry = {"directory": str(self.root), "file": str(unity), "command": command}
         self.write("build/dev/compile_commands.json", json.dumps([entry]))
         self.write("proxy/old.cpp", "int OldName();\n")
@@ -87,7 +87,7 @@ class Checkers(unittest.TestCase):
         source, header = self.root / "proxy/new.cpp", self.root / "build/dev/cmake_pch.hxx"
         self.write(header, "#include <string>\n")
         precompiled = f"-Xclang -include-pch -Xclang {header}.pch -Xclang -include -Xclang {header}"
-        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-19 {precompiled} -c {source}"}
+        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-22 {precompiled} -c {source}"}
         self.write("build/dev/compile_commands.json", json.dumps([entry]))
         self.write(source, "#include <string>\nstd::string name();\n")
         self.assert_lint(0, "clang-tidy: passed (files: 1)")
@@ -99,7 +99,7 @@ class Checkers(unittest.TestCase):
 
         def compile_with(flag):
             entry = {"directory": str(self.root), "file": str(source)}
-            entry["command"] = f"clang++-19 {flag} -I{self.root} -isystem {system} -c {source}"
+            entry["command"] = f"clang++-22 {flag} -I{self.root} -isystem {system} -c {source}"
             self.write("build/dev/compile_commands.json", json.dumps([entry]))
 
         compile_with("")
@@ -126,7 +126,7 @@ class Checkers(unittest.TestCase):
 
     def test_a_pass_is_not_remembered_for_a_text_that_was_replaced_during_the_run(self):
         source, tool = self.root / "proxy/new.cpp", self.root / "build/bin/clang-tidy-22"
-        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-19 -c {source}"}
+        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-22 -c {source}"}
         self.write("build/dev/compile_commands.json", json.dumps([entry]))
         self.enterContext(mock.patch.dict(os.environ, PATH=f"{tool.parent}:{os.environ['PATH']}"))
         for edit, exit_code, result in (("echo >proxy/new.cpp", 0, "passed"), ("", 1, "BadName")):
@@ -166,7 +166,7 @@ class Checkers(unittest.TestCase):
         self.write("new.py", "")
         self.write("proxy/new.cpp", "")
         shutil.rmtree(self.root / "build")
-        self.assert_lint(1, "install_linters.sh", "--only", "ruff")
+        self.assert_lint(1, "install_python_packages.sh", "--only", "ruff")
         self.assert_lint(1, "cmake --preset dev", "--only", "clang-tidy")
 
 

@@ -40,10 +40,10 @@ class _SourceLog:
             self._markers.append([one.base_offset for one in batches if one.is_control])
 
     def holes(self, offsets: list[int]) -> int:
-        return sum(map(bisect.bisect_left, self._holes, offsets))
+        return sum(map(bisect.bisect_left, self._holes, offsets, strict=True))
 
     def records(self, offsets: list[int]) -> int:
-        return sum(offsets) - sum(map(bisect.bisect_left, self._markers, offsets))
+        return sum(offsets) - sum(map(bisect.bisect_left, self._markers, offsets, strict=True))
 
 
 class _Load:

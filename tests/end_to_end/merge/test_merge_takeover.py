@@ -94,7 +94,9 @@ class Takeover(unittest.TestCase):
 
         targets = [end + 20 for end in ends()]
         try:
-            wait_until(lambda: all(map(int.__ge__, ends(), targets)), merging.TIMEOUT, "records in each partition")
+            wait_until(
+                lambda: all(map(int.__ge__, ends(), targets, strict=True)), merging.TIMEOUT, "records in each partition"
+            )
         except TimeoutError as error:
             error.add_note(log())
             raise

@@ -217,7 +217,8 @@ class Topics(DefaultsCase):
 class SourceConnector(DefaultsCase):
     def start_worker(self, cluster, directory):
         converter = "org.apache.kafka.connect.storage.StringConverter"
-        settings = {"bootstrap.servers": cluster.bootstrap[0], "group.id": "connect", "plugin.discovery": "service_load"}
+        settings = {"bootstrap.servers": cluster.bootstrap[0], "group.id": "connect"}
+        settings |= {"plugin.discovery": "service_load"}
         settings |= {"key.converter": converter, "value.converter": converter, "offset.flush.interval.ms": 500}
         port = ports.free_ports()
         settings["listeners"] = f"http://127.0.0.1:{port}"
@@ -228,7 +229,8 @@ class SourceConnector(DefaultsCase):
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         command = [kafka_jars.java(), "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
         command += [f"-Dlog4j2.configurationFile={cluster.directory}/log4j2.properties", "-cp"]
-        command += [f"{kafka_jars.get(connect.VERSION, 'connect')}/*", "org.apache.kafka.connect.cli.ConnectDistributed"]
+        command += [f"{kafka_jars.get(connect.VERSION, 'connect')}/*"]
+        command += ["org.apache.kafka.connect.cli.ConnectDistributed"]
         worker = Process([*command, file], file.with_suffix(".log"))
         self.addCleanup(worker.kill)
         return worker, port

@@ -26,15 +26,15 @@ def streams(name, version):
 
 
 def librdkafka(name):
-    return [client_programs.Python("", "confluent-kafka", "", "2.16.1").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.Python("", "confluent-kafka", "", "2.16.2").program()[0], _PROGRAMS / f"{name}.py"]
 
 
 def kafka_python(name):
-    return [client_programs.Python("", "kafka-python", "", "3.0.12").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.Python("", "kafka-python", "", "3.0.13").program()[0], _PROGRAMS / f"{name}.py"]
 
 
 def aiokafka(name):
-    return [client_programs.Python("", "aiokafka", "", "0.14.0").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.Python("", "aiokafka", "", "0.15.0").program()[0], _PROGRAMS / f"{name}.py"]
 
 
 def kafkajs(name):

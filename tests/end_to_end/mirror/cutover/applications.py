@@ -56,8 +56,15 @@ def applications_move_there_and_back_with_every_record_once(drill):
         run.wait(lambda: len(drill.source.read(counts)) > counted + 10, "Streams to commit")
         return run
 
+    def has_members():
+        request = {"states_filter": ["Stable", "PreparingRebalance", "CompletingRebalance"]}
+        lists = [admin.call(drill.source, "ListGroups", 4, request, node) for node in drill.source.nodes]
+        return any(group["group_id"].startswith(drill.topic) for listed in lists for group in listed["groups"])
+
     def promote(run):
         run.stop("consumers", "consumer", "streams")
+        # Kafka Streams does not leave its group when it closes.
+        run.wait(lambda: not has_members(), "the session of Streams to expire")
         run.wait_for_more("acknowledged")  # which only the other side's consumers will read
         drill.assertEqual(drill.destination.probe(drill.topic, "application"), DENIED)
         drill.checks_writers = True

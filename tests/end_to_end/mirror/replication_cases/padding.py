@@ -13,7 +13,7 @@ OFFSET_OUT_OF_RANGE = 1
 
 
 class Cases(Case):
-    def count_received_while_copying(self):
+    def count_received_while_copying(self, *options):
         """Follows the copy as a consumer with auto.offset.reset=earliest does, and counts the records it receives."""
         end = logs.end_offset(self.source, self.topic)
         position = received = 0
@@ -33,7 +33,7 @@ class Cases(Case):
             lambda: position >= logs.end_offset(self.destination, self.topic), "the consumer to catch up"
         )
         self.mirror_to = self.destination.relayed
-        mirror = self.start("--once")
+        mirror = self.start("--once", *options)
         wait_until(poll, TIMEOUT, "the consumer to reach the end")
         self.finish(mirror)
         return received
@@ -93,7 +93,8 @@ class Cases(Case):
             self.wait(lambda: held, "the first padding")
             mirror.kill()
         self.assertIn("another producer (no producer id) wrote offset 0", self.once(exit_code=1))
-        self.assertIn("would delete the record at offset 0", self.finish(self._spawn("failover", "--yes", "--accept=source_responds"), 1))
+        failover = self._spawn("failover", "--yes", "--accept=source_responds")
+        self.assertIn("would delete the record at offset 0", self.finish(failover, 1))
         self.assertEqual(logs.read(self.destination, self.topic)[0].key, b"foreign")
 
     def test_a_lookup_by_time_is_exact_after_padding(self):
