@@ -44,7 +44,7 @@ bool is_rfc_2253(std::string_view subject) {
     else if (subject[i + 1] == ' ' && (subject[i] == ',' || subject[i] == '='))
       return false;
   }
-  return subject.find('=') != std::string_view::npos && !subject.starts_with('/');
+  return subject.contains('=') && !subject.starts_with('/');
 }
 
 void read_subjects(Reader& reader, const Entry& entry, const Source& source, Identify& identify) {

@@ -53,7 +53,7 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
                     "'groups' cannot follow a merge with 'partitions', because one offset cannot stand for several "
                     "source partitions: remove one of the keys. `mirrorpid groups move` works with 'partitions'");
   if (const Entry* own = section.find("group");
-      own != nullptr && (own->value->kind == YamlNode::Kind::list || merge.group.find('*') != std::string::npos))
+      own != nullptr && (own->value->kind == YamlNode::Kind::list || merge.group.contains('*')))
     reader.warn(own->key->place,
                 "'group' names the merge's own consumer group. For groups that follow it, write 'groups'");
   section.read("chained", merge.chained, parse_chained);
@@ -202,8 +202,7 @@ Parsed<std::string> parse_header_name(std::string_view text) {
     return {{}, "is not a header's name: use up to 200 ASCII characters without spaces, such as origin"};
   // A mistaken header name would stay in every merged record. So this refuses the likely mistakes: the next option
   // after a forgotten value, NAME=VALUE, and a boolean.
-  if (text.starts_with('-') || text.find('=') != std::string_view::npos || text == "true" || text == "false" ||
-      text == "on" || text == "off")
+  if (text.starts_with('-') || text.contains('=') || text == "true" || text == "false" || text == "on" || text == "off")
     return {{}, "must be the header's name alone, such as origin. Leave the setting out for no header"};
   return {std::string(text), {}};
 }

@@ -114,7 +114,7 @@ class Lines {
 
 Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVerbatim& is_verbatim) {
   if (text.size() > properties_size_max) return {{}, "is larger than 1 MiB"};
-  if (text.find('\0') != std::string::npos) return {{}, "is UTF-16 or binary: save it as UTF-8"};
+  if (text.contains('\0')) return {{}, "is UTF-16 or binary: save it as UTF-8"};
   std::vector<Property> properties;
   for (Lines lines(without_byte_order_mark(text)); !lines.empty();) {
     const auto line = lines.take();

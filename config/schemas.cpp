@@ -10,9 +10,9 @@ namespace config {
 Parsed<std::string> parse_registry_url(std::string_view text) {
   static const boost::regex form(R"((https?)(://(?:[\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:/[\w.~%:+-]+)*)/*)",
                                  boost::regex::icase);
-  if (text.find('@') != std::string_view::npos)
+  if (text.contains('@'))
     return {{}, "must not have a user or password: set basic.auth.user.info in the cluster's client properties"};
-  if (text.find(',') != std::string_view::npos) return {{}, "must be one URL, not a list: use a load balancer's"};
+  if (text.contains(',')) return {{}, "must be one URL, not a list: use a load balancer's"};
   const std::string url(text);
   boost::smatch parts;
   if (!boost::regex_match(url, parts, form) || (parts[3].matched && !parse_port(parts[3].str()).value))

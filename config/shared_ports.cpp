@@ -135,7 +135,7 @@ void read_named_nodes(Reader& reader, const Section& nodes, Source& source) {
   HostPort pattern;
   const auto text = nodes.read("advertise", pattern, parse_node_names);
   if (!text) return;
-  if (pattern.host.find('.') == std::string::npos)
+  if (!pattern.host.contains('.'))
     reader.warn(text->place, "Java clients send no server name without a dot, so they cannot reach these nodes");
   if (pattern.port == 0) pattern.port = source.listen.port;
   source.nodes.by_name = std::move(pattern);

@@ -138,8 +138,7 @@ void read_dedicated(const Field& file, Reading& reading) {
     }
   }
   for (const auto& [key, setting] : unused)
-    if (key.find("->") != std::string::npos)
-      setting->ignore("Its flow is not enabled, or `clusters` lacks an alias of it.");
+    if (key.contains("->")) setting->ignore("Its flow is not enabled, or `clusters` lacks an alias of it.");
 }
 
 }  // namespace config::conversion

@@ -99,9 +99,8 @@ void read_documents(std::string_view text, const std::string& file_name, Reading
   const bool is_json = first == text.find_first_of("{[");
   auto [roots, problems] = parse_documents(is_json ? join_surrogates(text) : std::string(text), file_name);
   if (!problems.empty()) {
-    if (text.find("{{") != std::string_view::npos)
-      problems.push_back({{file_name, 0, 0}, "if this is a template, import the rendered file"});
-    if (!is_json && text.find("connector.class") != std::string_view::npos)
+    if (text.contains("{{")) problems.push_back({{file_name, 0, 0}, "if this is a template, import the rendered file"});
+    if (!is_json && text.contains("connector.class"))
       problems.push_back(
           {{file_name, 0, 0},
            "if this is a script or Terraform, that wrapper is not understood: import the connector's own JSON"});

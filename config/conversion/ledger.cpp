@@ -40,8 +40,7 @@ const UnreadKind& kind_of_unread(std::string_view key) {
       {"It tunes MirrorMaker or its clients.",
        {"consumer.", "producer.", "admin.", ".ms", ".seconds", ".bytes", ".size", ".memory", "offset.lag."}}};
   for (const auto& kind : kinds)
-    if (std::ranges::any_of(kind.key_parts, [&](auto part) { return key.find(part) != std::string_view::npos; }))
-      return kind;
+    if (std::ranges::any_of(kind.key_parts, [&](auto part) { return key.contains(part); })) return kind;
   return unknown;
 }
 
@@ -56,7 +55,7 @@ bool has_printable_key(const Setting& setting) {
   constexpr std::string_view single_words[] = {"acks", "clusters",   "enabled", "groups", "listeners",
                                                "name", "predicates", "retries", "topics", "transforms"};
   if (std::ranges::count(single_words, setting.key) > 0) return true;
-  return !setting.value.empty() && !setting.value.starts_with('=') && setting.key.find('.') != std::string::npos;
+  return !setting.value.empty() && !setting.value.starts_with('=') && setting.key.contains('.');
 }
 
 // ${NAME}, $(NAME) and $NAME of shells and Kubernetes, and {{ name }} of Helm and Jinja.
@@ -66,7 +65,7 @@ bool has_placeholder(std::string_view text) {
     if (!name.empty() && (name[0] == '{' || name[0] == '_' || std::isalpha(static_cast<unsigned char>(name[0])) != 0))
       return true;
   }
-  return text.find("{{") != std::string_view::npos;
+  return text.contains("{{");
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace {
 // What Boost would read otherwise than Java, or what would reach into the next item, because MirrorMaker joins a list
 // into one expression. Empty if the pattern has nothing of the kind.
 std::string_view unportable_construct(std::string_view pattern, bool is_last) {
-  if (pattern.find("&&") != std::string_view::npos) return "an intersection of classes with &&";
+  if (pattern.contains("&&")) return "an intersection of classes with &&";
   bool is_in_class = false;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
     const auto rest = pattern.substr(i);
@@ -106,7 +106,7 @@ std::vector<std::string> internal_topics(const Connector& source, const std::str
 std::optional<std::string> returning_topics(const std::string& alias, const std::string& separator, bool is_identity) {
   const auto* rest = is_identity ? ".*heartbeats" : ".+";  // that policy gives only such names a prefix
   if (separator.empty()) return alias.size() == 1 ? std::optional(".*" + escape_dots(alias) + rest) : std::nullopt;
-  if (alias.find(separator) != std::string::npos) return std::nullopt;
+  if (alias.contains(separator)) return std::nullopt;
   return fmt::format("(.*{0})?{1}{0}{2}", escape_dots(separator), escape_dots(alias), rest);
 }
 

@@ -15,7 +15,7 @@ std::optional<std::uint64_t> container_memory(const std::filesystem::path& root)
   std::ifstream groups(root / "proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
     const bool is_version_2 = line.starts_with("0::/");
-    if (!is_version_2 && line.find(":memory:/") == std::string::npos) continue;
+    if (!is_version_2 && !line.contains(":memory:/")) continue;
     const auto top = root / (is_version_2 ? "sys/fs/cgroup" : "sys/fs/cgroup/memory");
     for (auto group = std::filesystem::path(line.substr(line.find('/'))).relative_path();;
          group = group.parent_path()) {

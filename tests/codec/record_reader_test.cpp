@@ -26,7 +26,7 @@ TEST_CASE("RecordReader reads every framing that brokers accept") {
     while (const auto head = reader.next())
       records += std::to_string(head->offset) + " " + std::to_string(head->timestamp) + " " +
                  support::to_hex(reader.read_content()) + ";";
-    CHECK(reader.failed() == (name.find("rejected") != std::string::npos));
+    CHECK(reader.failed() == (name.contains("rejected")));
     if (reader.failed()) continue;
     CHECK(records == "100 1000 026b0a76616c756500;101 1001 026b0a76616c756500;");
     ++accepted;

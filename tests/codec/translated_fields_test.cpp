@@ -10,7 +10,7 @@ bool check_translated_roles(std::span<const Field> fields) {
   bool is_translated = false;
   for (const auto& field : fields) {
     CAPTURE(field.name);
-    const auto is_named = [&](std::string_view part) { return field.name.find(part) != std::string_view::npos; };
+    const auto is_named = [&](std::string_view part) { return field.name.contains(part); };
     const bool is_epoch = is_named("LeaderEpoch") || is_named("FetchedEpoch");
     if (is_epoch) CHECK((field.role == Role::leader_epoch || field.role == Role::current_leader_epoch));
     if (is_named("TopicId")) CHECK(field.role == Role::topic_id);

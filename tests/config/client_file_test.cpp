@@ -112,7 +112,7 @@ TEST_CASE("a variable without a provider stays literal, and a warning names the 
   const auto file = parse(R"(sasl.jaas.config=a.B required password="${PASSWORD}";)");
   CHECK(file.value("sasl.jaas.config").ends_with(R"("${PASSWORD}";)"));
   REQUIRE(file.warnings.size() == 1);
-  CHECK(lines(file.warnings).at(0).find("${env:PASSWORD}, and add config.providers=env") != std::string::npos);
+  CHECK(lines(file.warnings).at(0).contains("${env:PASSWORD}, and add config.providers=env"));
   // A password can look like a variable, so it is not repeated.
   CHECK(lines(parse("ssl.key.password=a${s3cret}").warnings).at(0).find("s3cret") == std::string::npos);
 }
@@ -141,7 +141,7 @@ TEST_CASE("an error in a JAAS entry does not quote it") {
                            "M required p=sesame", "M required; sesame required;"}) {
     const auto entry = parse_jaas(text);
     CHECK_FALSE(entry.value);
-    CHECK(entry.problem.find("sesame") == std::string::npos);
+    CHECK(!entry.problem.contains("sesame"));
   }
 }
 

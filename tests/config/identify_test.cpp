@@ -24,8 +24,7 @@ TEST_CASE("identify has one way to tell users, and what that way needs") {
   }));
   const auto found = problems(identifying(keys));
   INFO(keys << Catch::Detail::stringify(found));
-  CHECK(std::ranges::any_of(found,
-                            [&part = problem](const std::string& one) { return one.find(part) != std::string::npos; }));
+  CHECK(std::ranges::any_of(found, [&part = problem](const std::string& one) { return one.contains(part); }));
 }
 
 TEST_CASE("identify needs logins at each cluster") {

@@ -179,7 +179,7 @@ TEST_CASE("what a merge cannot do is refused") {
   }));
   const auto loaded = load_merge(settings, more);
   REQUIRE(loaded.problems.size() == 1);
-  CHECK(loaded.problems[0].message.find(problem) != std::string::npos);
+  CHECK(loaded.problems[0].message.contains(problem));
 }
 
 TEST_CASE("a start is a day in UTC, or a time with its zone") {

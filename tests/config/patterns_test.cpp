@@ -24,7 +24,7 @@ TEST_CASE("only a pattern without operators is a topic name") {
 }
 
 TEST_CASE("shell wildcards and lists get a warning, and deliberate regular expressions none") {
-  CHECK(pattern_warning("orders*").value().find("'orders.*'") != std::string::npos);
+  CHECK(pattern_warning("orders*").value().contains("'orders.*'"));
   CHECK(pattern_warning("a,b"));
   for (const char* pattern : {"orders", ".*", "orders.*", "a[0-9]*", "a\\d*", "a{1,3}"})
     CHECK_FALSE(pattern_warning(pattern));

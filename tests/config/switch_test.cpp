@@ -32,8 +32,7 @@ TEST_CASE("what cannot stand beside switch is reported with its line") {
        {with_more("switch: {prefix: x}\n"), "m.yaml:10:"}}));
   const auto found = problems(file);
   CAPTURE(found);
-  CHECK(
-      std::ranges::any_of(found, [&text = expected](const auto& one) { return one.find(text) != std::string::npos; }));
+  CHECK(std::ranges::any_of(found, [&text = expected](const auto& one) { return one.contains(text); }));
 }
 
 }  // namespace config::test

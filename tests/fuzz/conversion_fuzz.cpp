@@ -16,7 +16,7 @@ void conversion(Input input) {
     require(result.folders.empty() == (is_refused || !result.unreadable.empty()), "no files without a reason");
     for (const auto& folder : result.folders) {
       const auto& yaml = folder.files.front().text;
-      if (yaml.find("${") != std::string::npos) continue;  // only the environment can make such an address valid
+      if (yaml.contains("${")) continue;  // only the environment can make such an address valid
       require(config::load_text(yaml, "converted", {}).problems.empty(), "the converted file loads");
     }
   }

@@ -65,8 +65,7 @@ void greeting(Input input) {
   require(greeted == greet_in_pieces(input, input.size()), "where the reads end changes nothing");
   const std::string_view read(reinterpret_cast<const char*>(input.data()), greeted.consumed);
   const auto credentials = std::string("\0app\0", 5) + std::string(known_password);
-  require(greeted.user.empty() || read.find(credentials) != std::string_view::npos,
-          "only the password admits a client");
+  require(greeted.user.empty() || read.contains(credentials), "only the password admits a client");
 }
 
 }  // namespace fuzz

@@ -27,7 +27,7 @@ HostRange parse_range(const std::string& host) {
 }
 
 bool is_range(const std::string& host) {
-  return host.find('/') != std::string::npos;
+  return host.contains('/');
 }
 
 bool matches_host(const Options& options, const std::string& host) {
@@ -76,7 +76,7 @@ std::optional<kafka::Error> acl_error(const Options& options, const Acl& acl) {
   if (acl.name.empty()) return invalid("the resource name is empty");
   if (acl.resource == Resource::cluster && acl.name != cluster_resource)
     return invalid("the cluster's resource name is kafka-cluster");
-  if (acl.principal.find(':') == std::string::npos) return invalid("the principal has no type");
+  if (!acl.principal.contains(':')) return invalid("the principal has no type");
   if (options.features.matches_host_ranges && is_range(acl.host) && !parse_range(acl.host).is_valid)
     return invalid("the host is no CIDR range");
   return std::nullopt;

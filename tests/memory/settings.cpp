@@ -65,7 +65,7 @@ std::optional<Number> parse(std::string_view text) {
 }
 
 bool is_choice(const Definition& definition, std::string_view value) {
-  return value.find(',') == value.npos && definition.choices.find(',' + std::string(value) + ',') != value.npos;
+  return !value.contains(',') && definition.choices.find(',' + std::string(value) + ',') != value.npos;
 }
 
 bool is_valid(const Definition& definition, std::string_view value) {
@@ -107,8 +107,8 @@ std::optional<codec::Compression> compression_named(std::string_view name) {
 Settings::Settings(const kafka::Configs& broker_defaults, const kafka::Configs& overrides) {
   const auto text = [&](std::string_view key) { return value_of(key, broker_defaults, overrides); };
   const auto number = [&](std::string_view key) { return parse<std::int64_t>(text(key)).value(); };
-  deletes = text("cleanup.policy").find("delete") != std::string_view::npos;
-  compacts = text("cleanup.policy").find("compact") != std::string_view::npos;
+  deletes = text("cleanup.policy").contains("delete");
+  compacts = text("cleanup.policy").contains("compact");
   has_append_time = text("message.timestamp.type") == "LogAppendTime";
   compression = compression_named(text("compression.type"));
   retention_ms = number("retention.ms");

@@ -44,7 +44,7 @@ std::string iam_advice(const Grant& grant) {
     const auto end = resource.find_first_of(" =");
     const auto type = resource.substr(2, end - 2);
     auto name = end == std::string_view::npos ? "" : resource.substr(end + 1);
-    const bool is_prefix = name.find(" --resource-pattern-type") != std::string_view::npos;
+    const bool is_prefix = name.contains(" --resource-pattern-type");
     name = name.substr(0, name.find(" --resource-pattern-type"));
     std::set<std::string> actions;
     for (const auto& action : iam_actions)

@@ -57,7 +57,7 @@ std::string value_typo(const std::string& text, const config::Property& line) {
 // Text around a variable changes a value that nobody sees.
 std::string variable_typo(const config::Property& property) {
   static const boost::regex padded(R"x(="( +\$\{[^}]+\} *|\$\{[^}]+\} +)")x"), quoted(R"(^["']\$\{[^}]+\}["'] *$)");
-  if (!property.key.starts_with("sasl.") || property.written.find("${") == std::string::npos) return "";
+  if (!property.key.starts_with("sasl.") || !property.written.contains("${")) return "";
   return boost::regex_search(property.written, property.key == "sasl.jaas.config" ? padded : quoted)
              ? "the quotes or spaces around a variable would be part of its value: remove them"
              : "";

@@ -116,8 +116,8 @@ TEST_CASE("a security setting that cannot be honoured is an error without its va
     const auto report = apply_text(text, cluster);
     const auto message = report.problems.empty() ? read_security(cluster).error().reason : report.problems[0];
     INFO(text << " -> " << message);
-    CHECK(message.find(expected) != std::string::npos);
-    CHECK(message.find("sesame") == std::string::npos);
+    CHECK(message.contains(expected));
+    CHECK(!message.contains("sesame"));
   }
 }
 
@@ -134,7 +134,7 @@ TEST_CASE("an overloaded token endpoint is no authentication failure") {
   for (const long status : {200, 302, 400, 401, 429, 503}) {
     const auto refused = parse_token_response(status, R"({"error": "sesame"})").error();
     CHECK(is_authentication_failure(refused) == (status < 429));
-    CHECK(refused.reason.find("sesame") == std::string::npos);
+    CHECK(!refused.reason.contains("sesame"));
   }
 }
 

@@ -165,7 +165,7 @@ TEST_CASE("no typo admits another password, or changes the principal in silence"
     CAPTURE(seed, text);
     ++outcomes[!content ? "refused" : is_reported ? "reported" : "harmless"];
     REQUIRE(before.logins.size() == use.clusters.size());
-    for (const auto& finding : findings.problems) CHECK(finding.find(secret) == std::string::npos);
+    for (const auto& finding : findings.problems) CHECK(!finding.contains(secret));
     if (!content) continue;
     const bool is_same = content->name == before.name && content->password == before.password;
     CHECK((is_same || ((content->name.empty() || content->password.empty()) && is_reported)));

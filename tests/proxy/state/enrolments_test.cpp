@@ -80,7 +80,7 @@ TEST_CASE("a source with another region than its registered one is refused, and 
   store.read_and_work();
   const auto refusal = wrong->result().value_or(mapping::SourceIndex());
   REQUIRE_FALSE(refusal.has_value());
-  CHECK(refusal.error().reason.find("is registered with region 7") != std::string::npos);
+  CHECK(refusal.error().reason.contains("is registered with region 7"));
   CHECK(store.plain.state().is_undisputed(index_of(*right)));
   CHECK(log.size() == 3);
   CHECK(store.plain.state().problems().empty());

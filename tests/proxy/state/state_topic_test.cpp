@@ -58,8 +58,7 @@ TEST_CASE("a new state gets a name only when the brokers agree") {
 }
 
 TEST_CASE("the commands of a move have the options of the merge") {
-  CHECK(one_line_advice().move().find("restore state.backup --to a:1,b:2 --destination-config 'my hub'`") !=
-        std::string::npos);
+  CHECK(one_line_advice().move().contains("restore state.backup --to a:1,b:2 --destination-config 'my hub'`"));
 }
 
 TEST_CASE("a snapshot has each key's last value in its place") {

@@ -50,7 +50,7 @@ std::vector<std::string_view> nearest_codes(std::string_view typed, std::span<co
     std::erase(others, *code);
   }
   for (const auto code : others)
-    if (word.size() >= fragment_min && code.find(word) != std::string_view::npos) nearest.push_back(code);
+    if (word.size() >= fragment_min && code.contains(word)) nearest.push_back(code);
   nearest.resize(std::min(nearest.size(), codes_max));
   return nearest;
 }

@@ -45,7 +45,7 @@ std::int64_t limit_of(const std::string& text) {
 }
 
 bool has_policy(const std::string& policies, std::string_view policy) {
-  return policies.find(policy) != std::string::npos;
+  return policies.contains(policy);
 }
 
 bool is_retention(const std::string& key) {

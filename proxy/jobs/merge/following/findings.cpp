@@ -21,9 +21,7 @@ std::string groups_text(const GroupNames& groups, const char* singular, const ch
 std::string exact_pattern(const std::string& name) {
   std::string pattern;
   for (const char letter : name) {
-    if (std::string_view(R"(\^$.|?*+()[]{},)").find(letter) != std::string_view::npos ||
-        (pattern.empty() && letter == '-'))
-      pattern += '\\';
+    if (std::string_view(R"(\^$.|?*+()[]{},)").contains(letter) || (pattern.empty() && letter == '-')) pattern += '\\';
     pattern += letter;
   }
   return pattern;

@@ -22,7 +22,7 @@ std::string missing_topic(const kafka::Metadata& destination, const std::string&
   std::set<std::string> candidates;
   for (const auto& [topic, metadata] : destination.topics)
     if (metadata.partitions() > 0 && (!topic.starts_with("__") || topic.starts_with("__amazon_msk_connect_")) &&
-        topic.find("offsets") != std::string::npos)
+        topic.contains("offsets"))
       candidates.insert(topic);
   return fmt::format(
       "the destination has no topic {}, or it may not be described. Name the copier's "

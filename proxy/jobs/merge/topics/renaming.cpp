@@ -21,7 +21,7 @@ Async<RenamingFacts::Feed> feed_of(MergeClusters& clusters, SelectedTopic topic)
   for (const auto& [key, position] : feeding) {
     const auto& name = key.source.topic;
     if (!clusters.is_from_destination(key, position)) co_return Feed::others;
-    if (name == topic.name || topic.name.find(name) == std::string::npos) feed = Feed::only_destination;
+    if (name == topic.name || !topic.name.contains(name)) feed = Feed::only_destination;
   }
   co_return feed;
 }

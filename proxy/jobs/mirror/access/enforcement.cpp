@@ -28,7 +28,7 @@ Enforceable enforceable(Acls acls, const AclSupport& support, const std::set<std
   for (const auto& acl : result.acls) {
     if (acl.operation == Operation::two_phase_commit && !support.features.has_two_phase_commit_acls)
       result.meaningless.insert(acl);
-    else if (acl.host.find('/') != std::string::npos && !support.features.matches_host_ranges)
+    else if (acl.host.contains('/') && !support.features.matches_host_ranges)
       unusable[acl] = "the destination does not match ranges of hosts";
     else if (const auto refusal = support.refused.find(acl); refusal != support.refused.end())
       unusable[acl] = "the destination refuses it with " + refusal->second;

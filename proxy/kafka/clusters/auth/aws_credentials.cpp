@@ -18,10 +18,10 @@ bool is_safe_container_url(const std::string& url) {
   constexpr std::string_view hosts[] = {"127.0.0.1",     "localhost",      "[::1]",
                                         "169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"};
   if (url.starts_with("https://")) return true;
-  return url.find('@') == std::string::npos && std::ranges::any_of(hosts, [&](std::string_view host) {
-           const auto prefix = fmt::format("http://{}", host);
-           return url == prefix || url.starts_with(prefix + ':') || url.starts_with(prefix + '/');
-         });
+  return !url.contains('@') && std::ranges::any_of(hosts, [&](std::string_view host) {
+    const auto prefix = fmt::format("http://{}", host);
+    return url == prefix || url.starts_with(prefix + ':') || url.starts_with(prefix + '/');
+  });
 }
 
 class CredentialSearch {

@@ -193,7 +193,7 @@ bool is_jks(std::string_view bytes) {
 }  // namespace
 
 bool is_pem(std::string_view bytes) {
-  return !is_jks(bytes) && bytes.find(pem_begin) != std::string_view::npos;
+  return !is_jks(bytes) && bytes.contains(pem_begin);
 }
 
 Result<KeyStore> decode_key_store(std::string_view bytes, const std::string& password,

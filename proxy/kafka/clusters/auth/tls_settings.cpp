@@ -56,7 +56,7 @@ Result<> read_identity(const Settings& settings, ClientTls& tls) {
 // Accepts Java's list of standard names, or OpenSSL's syntax as librdkafka does.
 Result<> read_ciphers(const Settings& settings, ClientTls& tls) {
   const auto text = settings.get("ssl.cipher.suites");
-  if (!text.starts_with("TLS_") || text.find(':') != std::string::npos) {
+  if (!text.starts_with("TLS_") || text.contains(':')) {
     tls.cipher_list = text;
     return {};
   }

@@ -95,7 +95,7 @@ TEST_CASE("a ring of merges passes each member's records round once, and waits a
   CHECK(ring.records(1) == 30);
   const auto findings = ring.steps.front()->status().findings;
   REQUIRE(findings.size() == 1);
-  CHECK(findings.front().message.find("would circulate") != std::string::npos);
+  CHECK(findings.front().message.contains("would circulate"));
 }
 
 TEST_CASE("a copy takes its original's place only once it is promoted, whichever merge begins first") {

@@ -129,7 +129,7 @@ TEST_CASE("partitions that the source adds wait for those of an operator's topic
   const auto problems = pair.mirror->status().topic_problems;
   REQUIRE(problems.size() == 1);
   CHECK(problems[0].state == proxy::TopicProblem::State::waiting);
-  CHECK(problems[0].reason.find("too few partitions") != std::string::npos);
+  CHECK(problems[0].reason.contains("too few partitions"));
   pair.fill(pair.a, orders, 5);
   CHECK(pair.has_merged());
   pair.b.add_partitions("orders", 2);

@@ -157,7 +157,7 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
   const auto text = audit.status().text;
   std::vector<std::function<void()>> remedies;
   const auto offer = [&](std::string_view words, std::function<void()> remedy) {
-    if (text.find(words) != std::string::npos) remedies.push_back(std::move(remedy));
+    if (text.contains(words)) remedies.push_back(std::move(remedy));
   };
   const auto remove = [&](bool was_warned) {
     if (&to == live_ || !to.has_topic(side_topic)) return;
@@ -167,7 +167,7 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
     originals_.erase(to.options().name);
   };
   offer("delete it at the destination", [&] { remove(false); });
-  offer("delete the topic at the destination", [&] { remove(text.find("Only if nobody needs") != std::string::npos); });
+  offer("delete the topic at the destination", [&] { remove(text.contains("Only if nobody needs")); });
   offer("`mirrorpid release`", [&] { command(Verb::release, from, to); });
   offer("`mirrorpid failover` makes", [&] { command(Verb::forced_failover, from, to); });
   offer("`mirrorpid reverse` to this destination", [&] { command(Verb::reverse, from, to); });

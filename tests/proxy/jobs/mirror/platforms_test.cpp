@@ -391,7 +391,7 @@ TEST_CASE("a source that checks the CRC before the size is fenced, with a warnin
   pair.create_orders();
   pair.start();
   const auto text = pair.expect(0, Verb::promote, pair.forth);
-  CHECK((text.find("no probe can confirm it") != std::string::npos) == is_crc_first);
+  CHECK((text.contains("no probe can confirm it")) == is_crc_first);
   CHECK_FALSE(pair.a.accepts_writes("User:admin", orders));
 }
 

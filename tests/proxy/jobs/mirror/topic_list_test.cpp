@@ -166,7 +166,7 @@ TEST_CASE("a topic that holds back offsets is to be excluded only if the mirror 
   const auto status = pair.status(pair.forth);
   INFO(status.text);
   CHECK(status.reasons.contains("offsets_held"));
-  CHECK((status.text.find("exclude") == std::string::npos) == is_healthy);
+  CHECK((!status.text.contains("exclude")) == is_healthy);
 }
 
 TEST_CASE_METHOD(Listed, "a topic that is recreated with more partitions gets only the remedy for divergence") {

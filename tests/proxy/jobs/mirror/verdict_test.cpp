@@ -75,7 +75,7 @@ TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it
     code = 1;  // for their records
   }
   const auto output = expect(code, Verb::failover, forth);
-  CHECK((output.find("first copy is not finished") == std::string::npos) == is_finished);
+  CHECK((!output.contains("first copy is not finished")) == is_finished);
   CHECK(state(b, "orders") == State::promoted);
 }
 

@@ -47,7 +47,7 @@ class Incidents {
     world_.run_for(20s);
     expect(standby_.topics().empty(), "a cluster with another id has got topics before a restart");
     for (const auto& instance : world_.instances)
-      expect(instance->status().problem.find("restart mirrorpid") != std::string::npos,
+      expect(instance->status().problem.contains("restart mirrorpid"),
              "an instance does not name the remedy: " + instance->status().problem);
     roll_out();
   }

@@ -167,7 +167,7 @@ class RandomSwitches {
     const bool has_moved = world_.active() == target;
     ++counts_[has_moved ? "switches done" : "switches cancelled"];
     expect(has_moved || outcome.exit_code != 0, "the command has reported a switch that did not happen");
-    expect(!has_moved || outcome.error.find("cancelled") == std::string::npos, "a cancelled switch has happened");
+    expect(!has_moved || !outcome.error.contains("cancelled"), "a cancelled switch has happened");
     const auto printed = outcome.report.group_handover;
     if (const auto tally = world_.latest().attempt.handover; has_moved && printed && tally)
       expect(printed->clean == tally->clean && printed->unclean == tally->unclean,

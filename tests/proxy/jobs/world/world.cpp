@@ -187,7 +187,7 @@ std::optional<State> World::state(const Cluster& cluster, const std::string& top
 }
 
 bool World::has_logged(std::string_view text) const {
-  return std::ranges::any_of(log_, [&](const std::string& line) { return line.find(text) != std::string::npos; });
+  return std::ranges::any_of(log_, [&](const std::string& line) { return line.contains(text); });
 }
 
 void World::happen(const std::string& event) {

@@ -31,7 +31,7 @@ inline void require(bool holds, const std::string& otherwise) {
 }
 
 inline bool has_words(std::string_view text, std::string_view words) {
-  return text.find(words) != std::string_view::npos;
+  return text.contains(words);
 }
 
 // What a command line says about a mirror.

@@ -187,7 +187,7 @@ TEST_CASE("a refused pipelined batch is sent again with a response, and its erro
   REQUIRE(world.status().pipelined > 0);
   const auto size_max = std::exchange(world.options.batch_size_max, 70);
   world.run_for(3s);
-  CHECK(world.status().reason.find("raise max.message.bytes") != std::string::npos);
+  CHECK(world.status().reason.contains("raise max.message.bytes"));
   world.options.batch_size_max = size_max;
   world.run_for(60s);
   world.check_copied(world.source.log.end);

@@ -32,10 +32,10 @@ struct Scenario : World {
     run_for(10s);
     INFO(messages);
     CHECK(status().has_diverged());
-    CHECK(status().reason.find(reason) != std::string::npos);
+    CHECK(status().reason.contains(reason));
     check_invariant();
   }
-  bool has_logged(std::string_view text) const { return messages.find(text) != std::string::npos; }
+  bool has_logged(std::string_view text) const { return messages.contains(text); }
 };
 
 }  // namespace simulation
