@@ -37,6 +37,26 @@ TEST_CASE("backfill is auto unless it is set") {
   CHECK(mirror_with("backfill: never").backfill == Backfill::never);
 }
 
+TEST_CASE("a mirror syncs all groups unless its file lists some or none") {
+  CHECK(mirror_with("").has_default_groups);
+  CHECK(mirror_with("").groups.size() == 1);
+  CHECK(mirror_with("groups: [billing, audit]").groups.size() == 2);
+  CHECK_FALSE(mirror_with("groups: []").has_default_groups);
+  CHECK(mirror_with("groups: []").groups.empty());
+}
+
+TEST_CASE("a mirror lingers as long as a merge unless its file says otherwise") {
+  CHECK(mirror_with("").linger == Merge{}.linger);
+  CHECK(mirror_with("linger: 0").linger.count() == 0);
+  CHECK(problems(with_mirror("linger: 2s")).size() == 1);
+}
+
+TEST_CASE("a mirror accepts only the findings of mirrors") {
+  CHECK(mirror_with("").accepted.empty());
+  CHECK(mirror_with("accept: [open_copy, may_skip]").accepted == std::set<std::string>{"may_skip", "open_copy"});
+  CHECK(problems(with_mirror("accept: [shared_keys]")).size() == 1);
+}
+
 TEST_CASE("seeding is auto unless it is set") {
   CHECK(mirror_with("").seeding == Seeding::automatic);
   CHECK(mirror_with("seeding: auto").seeding == Seeding::automatic);

@@ -12,7 +12,7 @@ from tests.bench.mirror.cluster import BatchShape, Route
 from tests.bench.mirror.go_programs import Loop, Traffic
 from tests.bench.mirror.harness import Copy, Harness
 from tests.bench.mirror.metered_cluster import REQUESTS, MeteredCluster
-from tests.bench.mirror.mirrors import DefaultMirrorMaker, Mirror, MirrorMaker
+from tests.bench.mirror.mirrors import DefaultMirrorMaker, Mirror, MirrorMaker, Mirrorpid
 from tests.bench.mirror.rounds import Figures
 from tests.end_to_end import kafka
 from tests.support import mirrorpid
@@ -26,6 +26,7 @@ _LAG_SECONDS_MAX = 0.5  # of traffic, for a copier that keeps up
 _RATE_TOLERANCE = 0.1
 _CHECKED_BATCHES = 1000
 _PATIENT = "mirrorpid, linger 100 ms"
+_MIRROR = "mirrorpid mirror"
 _PARTS = ("copier", "source", "destination")
 _serials = itertools.count()
 
@@ -151,7 +152,10 @@ def _programs(bench: Harness) -> list[_Program]:
     programs: list[_Program] = [_NoCopier()]
     programs += [mergers.OneFile(name, "merged.", program) for name, program in mergers.releases().items()]
     programs.append(mergers.OneFile(_PATIENT, "merged.", mirrorpid.program(), linger="100ms"))
-    for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
+    mirror = Mirrorpid()
+    mirror.name = _MIRROR
+    programs.append(mirror)
+    for worker in (peer for peer in bench.mirrors if isinstance(peer, MirrorMaker)):
         programs += [DefaultMirrorMaker(worker), DefaultMirrorMaker(worker, linger_ms=20)]
     return bench.chosen([*programs, Loop(), Loop("linger 20 ms", linger="20ms")])
 
@@ -195,4 +199,4 @@ def live(bench: Harness, load: str, traffic: Traffic, target: str) -> None:
             # One whole run, because the medians of its parts would not add up.
             run = sorted(runs, key=lambda figures: figures["total"])[(len(runs) - 1) // 2]
             window = Copy(seconds=run["seconds"], cpu=run["cpu"])
-            bench.row(load, name, _describe(run), "" if name == _PATIENT else target, window)
+            bench.row(load, name, _describe(run), "" if name in (_PATIENT, _MIRROR) else target, window)
