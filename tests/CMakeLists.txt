@@ -15,7 +15,7 @@ function(compile_like_tests target)
   compile_together(${target})
 endfunction()
 
-# Finds the test cases of a program. One that prints `skipped: REASON` counts as skipped; Catch2 2 has no word for it.
+# Finds the test cases of a program. One that warns `skipped: REASON` counts as skipped; Catch2 2 has no word for it.
 function(discover_tests program prefix)
   target_link_libraries(${program} PRIVATE Catch2::Catch2WithMain)
   target_compile_definitions(${program} PRIVATE TEST_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors"
@@ -23,7 +23,7 @@ function(discover_tests program prefix)
   compile_like_tests(${program})
   # Catch2 2 splits a name at a semicolon, and succeeds if a name matches no test.
   catch_discover_tests(${program} TEST_PREFIX "${prefix}: "
-                       PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "skipped: "
+                       PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "warning:[^a-z]+skipped: "
                                   FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()
 

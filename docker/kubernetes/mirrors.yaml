@@ -80,9 +80,7 @@ spec:
           log:
             format: json
           mirrors:
-          - groups:
-            - .*
-            name: asia
+          - name: asia
             source:
               bootstrap_servers:
               - kafka.asia.example:9092

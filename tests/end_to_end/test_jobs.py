@@ -244,7 +244,8 @@ class Mirror(unittest.TestCase):
         load_transactions(EU, "events", 2)
         admin.commit(EU, "billing", "events", {0: 30, 1: 5})
         (status,) = self.command("status", EU, HUB, "events", exit_code=3)["mirrors"]
-        self.assertEqual([(one["code"], one["subjects"]) for one in status["reasons"]], [("missing", ["events"])])
+        reasons = [(one["code"], one["subjects"]) for one in status["reasons"]]
+        self.assertEqual(reasons, [("missing", ["events"]), ("group_behind", ["billing"])])
         self.copy_and_verify(EU, HUB, "events")
         self.assertEqual(sum(map(len, committed(HUB, "events").values())), 160)
         self.assertEqual(admin.committed(HUB, "billing", "events"), {0: 30, 1: 5})

@@ -180,12 +180,15 @@ class Authentication(unittest.TestCase):
         endpoint.responding.clear()
         mirror = self.start_mirror(self.files.oauth(endpoint), "stalled")
         wait_until(lambda: endpoint.forms and mirror.log().count("\n") > 2, TIMEOUT, "a log line after the two notes")
-        self.assertEqual(mirror.terminate(), 0, mirror.log_tail())
+        self.assertEqual(mirror.terminate(), 1, mirror.log_tail())
+        self.assertIn("the latest group offsets are not synced", mirror.log())
 
     def test_each_cluster_has_its_own_kerberos_principal(self):
         reader, writer = self.kdc.add("reader"), self.kdc.add("writer")
         every_operation = 2
         secured.allow(self.broker, {secured.GROUP: [every_operation]}, "User:reader", "kerberos")
+        # The mirrors of the other tests sync all groups.
+        secured.allow(self.broker, {secured.GROUP: [secured.READ]}, "User:*", "kerberos")
         secured.allow(self.broker, {secured.TOPIC: [every_operation]}, "User:writer", "kerberos.orders")
         kcat = self.files.sasl("GSSAPI") + f"sasl.kerberos.keytab={writer}\nsasl.kerberos.principal=writer\n"
         with mock.patch.dict(os.environ, PATH=""):  # no kinit

@@ -64,6 +64,7 @@ class Faults(unittest.TestCase):
 
     def start_instance(self):
         options = ["--session-timeout", f"{SESSION}s", "--log-level", "debug", "--seeding", "always"]
+        options += ["--accept", "open_copy"]  # only the source has an authorizer, which hides topics
         instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, HOLES, "seeded-.*", "backfilled-.*", *options)
         self.addCleanup(instance.kill)
         self.instances.append(instance)
@@ -161,6 +162,7 @@ class Faults(unittest.TestCase):
     @long_only
     def test_a_removed_mirror_whose_source_hangs_does_not_hold_up_the_service(self):
         mirror = {"name": "gone", "source": {"bootstrap_servers": self.source.bootstrap}, "topics": ["plain"]}
+        mirror["accept"] = ["open_copy"]
         extra = {"mirrors": [{**mirror, "topic_prefix": "gone."}, {**mirror, "name": "kept", "topic_prefix": "kept."}]}
         with Mirrorpid([], self.destination.bootstrap, extra=extra) as service:
             wait_until(lambda: service.log().count("partitions taken over") == 2, TIMEOUT, "both mirrors")
@@ -205,7 +207,8 @@ class Faults(unittest.TestCase):
         wait_until(lambda: "partitions handed over" in mirror.log(), TIMEOUT, "the end of its membership")
         self.source.kill(1)
         self.addCleanup(self.source.start, 1)
-        self.assertEqual(mirror.terminate(), 0)
+        self.assertEqual(mirror.terminate(), 1)
+        self.assertIn("the latest group offsets are not synced", mirror.log())
 
     def test_nothing_is_lost_doubled_or_moved(self):
         self.logs = []

@@ -13,6 +13,7 @@ from tests.end_to_end.secured import (
     CREATE,
     DELETE,
     DENY,
+    DESCRIBE,
     DESCRIBE_CONFIGS,
     GROUP,
     READ,
@@ -27,8 +28,9 @@ from tests.support.process import temporary_directory, wait_until
 
 TIMEOUT = 120
 # As docs/permissions.md lists them: operations by what they are about.
-AT_SOURCE = {TOPIC: [READ, DESCRIBE_CONFIGS], GROUP: [READ]}
+AT_SOURCE = {TOPIC: [READ, DESCRIBE_CONFIGS], GROUP: [READ], CLUSTER: [DESCRIBE]}
 AT_DESTINATION = {TOPIC: [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS], GROUP: [READ]}
+AT_DESTINATION[CLUSTER] = [DESCRIBE]
 MARKERS = {CLUSTER: [ALTER]}
 
 

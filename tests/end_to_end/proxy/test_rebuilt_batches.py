@@ -102,7 +102,7 @@ class RebuiltBatches:
 
     def replace_tool(self, site, pattern, hub):
         common = [pattern, "--into", hub, "--source-id", self.proxy.sources[site].cluster_id]
-        for command in ("merge --once --earlier-copies continue", "verify"):
+        for command in ("merge --once --earlier-copies continue --accept shared_keys", "verify"):
             exit_code, output = copying.run(command, self.source, self.destination, *common)
             self.assertEqual(0, exit_code, output)
 

@@ -44,15 +44,22 @@ Exposure ReadAccess::exposure_of(const std::string& topic) const {
   return is_covered(everybody, *acls) && std::ranges::none_of(matching, denies) ? Exposure::open : Exposure::restricted;
 }
 
-std::string ReadAccesses::leak(const std::string& topic, const std::string& copy) const {
+std::optional<Leak> ReadAccesses::leak(const std::string& topic, const std::string& copy) const {
   const auto exposure = destination.exposure_of(copy);
-  if (exposure <= source.exposure_of(topic)) return "";
-  const char* cause =
-      exposure == Exposure::open ? destination.acls ? "an ACL at the destination lets User:* read the copy"
-                                                    : "the destination has no authorizer"
-      : destination.acls         ? "the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found"
-                                 : "the destination does not list its ACLs, which needs Describe on the cluster";
-  return std::string("the source restricts who reads it, but ") + cause;
+  if (exposure <= source.exposure_of(topic)) return std::nullopt;
+  const auto because = [](const std::string& cause, const std::string& remedy) {
+    return Leak{"the source restricts who reads it, but " + cause,
+                remedy + ". If everybody may read it, accept open_copy."};
+  };
+  if (exposure == Exposure::open)
+    return destination.acls
+               ? because("an ACL at the destination lets User:* read the copy", "Remove that ACL")
+               : because("the destination has no authorizer",
+                         "Give the destination an authorizer, and the copy ACLs, for example with --acls");
+  return destination.acls ? because("the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found",
+                                    "Give the copy ACLs, for example with --acls")
+                          : because("the destination does not list its ACLs",
+                                    "Grant the mirror Describe on the destination's cluster resource");
 }
 
 Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination) {

@@ -16,16 +16,16 @@ struct ReadAccess {
   Exposure exposure_of(const std::string& topic) const;
 };
 
+struct Leak {
+  std::string cause, remedy;
+};
+
 struct ReadAccesses {
   ReadAccess source = {}, destination = {};
 
-  // Why the copy is more open than its source. Empty if it is not.
-  std::string leak(const std::string& topic, const std::string& copy) const;
+  // Nothing if the copy is not more open than its source.
+  std::optional<Leak> leak(const std::string& topic, const std::string& copy) const;
 };
 Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination);
-
-inline constexpr const char* open_copy_remedy =
-    "Give the destination an authorizer, and the copy ACLs with --acls or kafka-acls.sh. If everybody may read it, "
-    "accept open_copy.";
 
 }  // namespace proxy

@@ -17,8 +17,8 @@ Async<> PrivacyCheck::require(SelectedTopic topic, kafka::Freshness freshness) {
       co_await read_();
     }
   }
-  if (const auto leak = accesses_.leak(topic.name, topic.destination_name); !leak.empty())
-    throw FatalError(fmt::format("{}. {}", leak, open_copy_remedy));
+  if (const auto leak = accesses_.leak(topic.name, topic.destination_name))
+    throw FatalError(fmt::format("{}. {}", leak->cause, leak->remedy));
 }
 
 Async<kafka::Nothing> PrivacyCheck::read() {

@@ -98,8 +98,7 @@ void assess_exposure(const Facts& facts, const TopicFacts& topic, Collector& fin
                          (!record || facts.request.purpose == Purpose::preflight) && accesses.destination.acls &&
                          accesses.destination.exposure_of(copy) != Exposure::open;
   if (!topic.source.exists() || !is_written || is_accepted || gets_acls) return;
-  if (const auto leak = accesses.leak(name, copy); !leak.empty())
-    findings.add(kinds::open_copy, name, leak, open_copy_remedy);
+  if (const auto leak = accesses.leak(name, copy)) findings.add(kinds::open_copy, name, leak->cause, leak->remedy);
 }
 
 // Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.

@@ -47,6 +47,12 @@ bool is_offline_at(const kafka::Client& client, const TopicPartition& partition)
          !metadata.brokers.contains(topic->second.leaders[static_cast<std::size_t>(partition.partition)].node);
 }
 
+bool has_other_id_at(const kafka::Client& client, const std::string& name, const mapping::TopicId& id) {
+  const auto& topics = client.metadata().topics;
+  const auto topic = topics.find(name);
+  return topic != topics.end() && topic->second.id != mapping::TopicId() && topic->second.id != id;
+}
+
 template <typename Items, typename Look>
 Async<> look_at_all(Items& items, Look look) {
   std::vector<Async<>> looking;
@@ -239,6 +245,11 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
     if (wait == Wait::offsets) report_holds(awaited);
     if (wait == Wait::connector_offsets) note_obstacles(awaited, began_at);
     co_await scheduler.sleep(pause);
+    // No copy can reach the watermark of a topic that is gone, so the wait begins again with the new topic.
+    const auto is_recreated = [this](const Awaited& one) {
+      return has_other_id_at(clusters_.source, one.partition.topic, one.source_id);
+    };
+    if (std::ranges::any_of(awaited, is_recreated)) co_return std::nullopt;
   }
   missing.merge(purged);
   // One of them may have the output of what the other is about to lose.

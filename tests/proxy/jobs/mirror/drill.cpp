@@ -182,7 +182,9 @@ void Drill::recover() {
 Outcome Drill::lose_source_and_fail_over(const Route& selection) {
   source.stop();
   auto outcome = world.run(Verb::failover, selection);
-  require(outcome.exit_code != 0 || !skips_input(), "a failover skips input in silence: " + outcome.text());
+  const bool is_output_excluded = std::ranges::count(path.config.exclude, output.topic) > 0;
+  require(outcome.exit_code != 0 || !skips_input() || is_output_excluded,
+          "a failover skips input in silence: " + outcome.text());
   return outcome;
 }
 

@@ -30,13 +30,15 @@ class Drill {
   // Whether the group's offset at the standby is behind an input whose output is not there.
   bool skips_input() const { return skips_input_from(standby.committed(group, input)); }
   bool skips_input_from(std::int64_t offset) const;
+  // For a copy that is meant to begin after them.
+  void forget_outputs() { outputs_.clear(); }
   // Each offset that has appeared at the standby was its group's, or the end of the copy.
   void require_true_offsets() const { require(invented_.empty(), invented_); }
   // Follows the remedies until the standby is Ready, and then fails over.
   void recover();
   // The same if no remedy must be needed.
   void fail_over_when_ready();
-  // The command must fail if the group would skip input.
+  // The command must fail if the group would skip input, unless the operator has excluded its output.
   Outcome lose_source_and_fail_over(const Route& selection);
 
   World& world;

@@ -204,6 +204,7 @@ void forget_promotion(Drill& drill) {
 void start_late(Drill& drill) {
   drill.source.commit(Drill::group, drill.input, 0);
   drill.path.config.start.kind = config::Start::Kind::latest;
+  drill.forget_outputs();
   drill.start_mirror();
   drill.world.run_for(45s);
   require(drill.audit().status().reasons.contains("group_before_start"), "status overlooks a group before the start");

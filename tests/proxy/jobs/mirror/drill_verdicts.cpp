@@ -99,7 +99,10 @@ void deselect_output(Drill& drill) {
   drill.path.config.topics = {drill.input.topic};
   drill.mirror = start_mirror(drill.world, drill.path);
   drill.process();
-  drill.require_alarm("deselected");
+  // Not require_alarm(), because `verify` compares only the selected topics.
+  drill.world.run_for(37s);
+  require(drill.audit().status().reasons.contains("deselected"), "status overlooks a deselected topic");
+  require(drill.metric("mirror_failover_ready") == 0, "failover_ready is 1 beside a deselected topic");
   if (drill.world.one_in(2)) return drill.recover();
   const auto outcome = drill.lose_source_and_fail_over(drill.path);
   require(has_words(outcome.error, drill.output.topic), "a failover overlooks a deselected topic: " + outcome.text());

@@ -185,7 +185,7 @@ TEST_CASE("an ACL that the destination does not know is skipped and named") {
   acl.permission = GENERATE(Acl::Permission::allow, Acl::Permission::deny);
   pair.a.add_acl(acl);
   pair.start();
-  CHECK_THAT(pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth), mentions("TwoPhaseCommit"));
+  CHECK_THAT(pair.expect(0, GENERATE(Verb::promote, Verb::forced_failover), pair.forth), mentions("TwoPhaseCommit"));
   CHECK(pair.state(pair.b, "orders") == State::promoted);
   CHECK(pair.b.accepts_writes(app, orders));
   CHECK(pair.b.may(app, Acl::Resource::transactional_id, "pay", Operation::write));

@@ -48,13 +48,21 @@ void await_scratch(Deployment& world) {
   require(world.run_until(is_copied, 2min), "the scratch topic is not copied");
 }
 
+enum class Copying { continues, stopped };
+
 // The copy of the scratch topic is wrong. Returns the exit code of `switch status` before the remedy.
-int recopy_scratch(Deployment& world) {
-  const standby::TopicPartition other{topic_name, 0};
+int recopy_scratch(Deployment& world, Copying copying = Copying::stopped) {
+  const standby::TopicPartition other{topic_name, 0}, written{scratch, 0};
+  while (active_of(world).log_end(written) <= standby_of(world).log_end(written))
+    write_scratch(world, active_of(world));
   const auto offset = active_of(world).last_stable(other);
-  active_of(world).commit("bystander", other, offset);
-  require(world.run_until([&] { return standby_of(world).committed("bystander", other) == offset; }, 90s),
-          "a wrong copy holds the offsets of another topic's group");
+  const auto group = "bystander-" + std::to_string(world.clock.timestamp());
+  const auto is_synced = [&] { return standby_of(world).committed(group, other) == offset; };
+  active_of(world).commit(group, other, offset);
+  if (copying == Copying::continues)
+    require(world.run_until(is_synced, 90s), "a copy that is level holds the offsets of another topic's group");
+  else
+    require(!world.run_until(is_synced, 20s), "a group's offset overtakes a stopped partition");
   const auto exit_code = world.command(SwitchVerb::status).exit_code;
   const auto text = copies_of(world).status().text;
   copies_of(world).verify();
@@ -65,12 +73,13 @@ int recopy_scratch(Deployment& world) {
   world.happen("remedy: delete the copy");
   standby_of(world).delete_topic(scratch);
   await_scratch(world);
+  require(world.run_until(is_synced, 90s), "a group's offset is still held after the remedy");
   return exit_code;
 }
 
 void delete_from_copy(Deployment& world) {
   standby_of(world).delete_records({scratch, 0}, 1);
-  require(recopy_scratch(world) == 3, "the standby lacks a record");
+  require(recopy_scratch(world, Copying::continues) == 3, "the standby lacks a record");
 }
 
 void write_to_copy(Deployment& world) {

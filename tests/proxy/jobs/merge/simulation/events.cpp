@@ -345,6 +345,7 @@ class Happening {
   Cluster& move(Cluster& from) {
     auto& to = hub_.add_cluster({.name = from.options().name + "2"});
     auto copy = route(from, to);
+    copy.config.accepted.insert("open_copy");  // the new cluster has no authorizer
     copy.config.groups.clear();
     world_.copy_once(copy);
     const bool fails = world_.one_in(2);
