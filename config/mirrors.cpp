@@ -57,6 +57,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, s
   mirror.has_default_groups = groups == nullptr;
   if (groups != nullptr) mirror.groups.clear();
   read_patterns(reader, groups, mirror.groups);
+  expand_all_groups(mirror);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
   return mirror;
 }
@@ -232,6 +233,11 @@ std::vector<const Copy*> copies_of(const Config& config) {
   for (const auto& mirror : config.mirrors) copies.push_back(&mirror);
   for (const auto& merge : config.merges) copies.push_back(&merge);
   return copies;
+}
+
+void expand_all_groups(Mirror& mirror) {
+  for (auto& pattern : mirror.groups)
+    if (pattern == "all") pattern = ".*";
 }
 
 }  // namespace config

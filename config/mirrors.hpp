@@ -42,4 +42,7 @@ Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text);
 Parsed<bool> parse_follow_log_start(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text);
 
+// The manual calls the default of `groups` "all". As a pattern, that word would select no group.
+void expand_all_groups(Mirror& mirror);
+
 }  // namespace config

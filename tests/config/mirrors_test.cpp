@@ -39,7 +39,8 @@ TEST_CASE("backfill is auto unless it is set") {
 
 TEST_CASE("a mirror syncs all groups unless its file lists some or none") {
   CHECK(mirror_with("").has_default_groups);
-  CHECK(mirror_with("").groups.size() == 1);
+  CHECK(mirror_with("").groups == std::vector<std::string>{".*"});
+  CHECK(mirror_with("groups: all").groups == std::vector<std::string>{".*"});
   CHECK(mirror_with("groups: [billing, audit]").groups.size() == 2);
   CHECK_FALSE(mirror_with("groups: []").has_default_groups);
   CHECK(mirror_with("groups: []").groups.empty());

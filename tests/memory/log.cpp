@@ -258,6 +258,7 @@ void Log::truncate_to(std::int64_t offset) {
     active.bytes.resize(active.batches.back().position);
   }
   end_ = high_watermark_ = std::min(end_, offset);
+  start_ = std::min(start_, end_);  // a batch is removed whole, also if the log starts within it
 }
 
 std::int64_t Log::offset_at(std::int64_t timestamp) const {

@@ -29,7 +29,7 @@ class StateCase(unittest.TestCase):
         self.to = f"--to {hub.bootstrap[0]}"
         self.topic = self._testMethodName
         SOURCE.create_topic(self.topic)
-        self.merge_line = f"merge --from {SOURCE.bootstrap[0]} {self.to} {self.topic}"
+        self.merge_line = f"merge --from {SOURCE.bootstrap[0]} {self.to} {self.topic} --batches keep"
 
     def command(self, line, exit_code=0):
         words = [mirrorpid.program().resolve(), *shlex.split(line)]

@@ -63,8 +63,9 @@ class Groups(DefaultsCase):
         self.once("all-in --groups '[]'")
         self.assertIsNone(self.synced("all"))
         self.once("all-in")
+        admin.commit(self.a, "all", "all-in", {0: 90})
         self.call(0, f"promote {self.forth} all-in --yes")
-        self.assertEqual(self.synced("all"), 40)
+        self.assertEqual(self.synced("all"), 90)
 
     def test_a_group_that_reads_the_copy_is_not_moved_past_its_unread_records(self):
         self.start_group("reader")

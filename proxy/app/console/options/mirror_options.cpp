@@ -75,6 +75,7 @@ MirrorCommand read_mirror_options(const Arguments& arguments, const std::optiona
     mirror.groups =
         values == std::vector<std::string>{"[]"} ? std::vector<std::string>() : read_patterns("--groups", values);
     mirror.has_default_groups = false;
+    config::expand_all_groups(mirror);
   }
   read_accepted_codes(arguments, mirror, config::parse_mirror_codes);
   arguments.read("--rate", mirror.rate_max, config::parse_rate);

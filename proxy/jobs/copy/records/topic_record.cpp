@@ -80,6 +80,7 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "began_at") record.began_at = value.as_int64();
     if (key == "existed_before") record.existed_before = value.as_bool();
     if (key == "missed_tombstones") record.may_lack_tombstones = value.as_bool();
+    if (key == "failed_for") record.failed_for = value_to<std::vector<std::string>>(value);
     if (key == "source_steps") record.source_steps = steps_from_json(value);
     if (key == "ancestors") record.ancestors = read_upstream(value);
     if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
@@ -177,6 +178,7 @@ std::string serialize(const TopicRecord& record) {
   if (record.began_at > 0) json["began_at"] = record.began_at;
   if (record.existed_before) json["existed_before"] = true;
   if (record.may_lack_tombstones) json["missed_tombstones"] = true;
+  if (!record.failed_for.empty()) json["failed_for"] = value_from(record.failed_for);
   if (!record.upstream_starts.empty()) json["upstream_starts"] = value_from(record.upstream_starts);
   if (!record.first_ends.empty()) json["first_ends"] = value_from(record.first_ends);
   if (!record.source_steps.empty()) json["source_steps"] = steps_to_json(record.source_steps);

@@ -122,6 +122,8 @@ struct TopicRecord {
   std::int64_t began_at = 0;                     // when the copy was empty; 0: unknown
   bool existed_before = false;       // no mirror has created the topic, so it may have consumers that nobody sees
   bool may_lack_tombstones = false;  // until `verify` passes
+  // The codes for which the failover has failed, and which cannot be found again once applications use the topic.
+  std::vector<std::string> failed_for = {};
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

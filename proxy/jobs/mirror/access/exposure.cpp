@@ -46,16 +46,19 @@ Exposure ReadAccess::exposure_of(const std::string& topic) const {
 
 std::optional<Leak> ReadAccesses::leak(const std::string& topic, const std::string& copy) const {
   const auto exposure = destination.exposure_of(copy);
-  if (exposure <= source.exposure_of(topic)) return std::nullopt;
-  const auto because = [](const std::string& cause, const std::string& remedy) {
-    return Leak{"the source restricts who reads it, but " + cause,
-                remedy + ". If everybody may read it, accept open_copy."};
+  const auto original = source.exposure_of(topic);
+  if (exposure <= original) return std::nullopt;
+  const auto because = [original](const std::string& cause, const std::string& remedy) {
+    return Leak{
+        (original == Exposure::restricted ? "the source restricts who reads it, but "
+                                          : "the source has an authorizer and may restrict who reads it, but ") +
+            cause,
+        remedy + ". If everybody may read it, accept open_copy."};
   };
   if (exposure == Exposure::open)
-    return destination.acls
-               ? because("an ACL at the destination lets User:* read the copy", "Remove that ACL")
-               : because("the destination has no authorizer",
-                         "Give the destination an authorizer, and the copy ACLs, for example with --acls");
+    return destination.acls ? because("an ACL at the destination lets User:* read the copy", "Remove that ACL")
+                            : because("the destination has no authorizer",
+                                      "Give the destination an authorizer, and the copy ACLs, for example with --acls");
   return destination.acls ? because("the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found",
                                     "Give the copy ACLs, for example with --acls")
                           : because("the destination does not list its ACLs",

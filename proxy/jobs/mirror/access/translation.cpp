@@ -69,7 +69,8 @@ class Translator {
       if (acl->allows() && implies(acl->operation, Operation::write)) clients.writers.insert(acl->principal);
     }
     count(acls);
-    if (!acls.empty()) clients.mirrors = principals_to_admit(name);
+    const bool stays_closed = acls.empty() && input_.may_allow_everyone && has_had_acls(name, topic);
+    if (!acls.empty() || stays_closed) clients.mirrors = principals_to_admit(name);
     for (const auto& principal : clients.mirrors)
       remarks.insert(log::printable(
           fmt::format("the destination may have allow.everyone.if.no.acl.found, so {} gets ACLs of its own. Other "
@@ -83,6 +84,7 @@ class Translator {
     }
     auto& entry =
         ledger_.topics[name] = {input_.source_cluster_id, topic.id, stage(acls, clients.mirrors), key, clients.mirrors};
+    if (stays_closed) keep_closed(name, entry);
     if (topic.was_source) suspend_writers(name, entry);
   }
 
@@ -96,6 +98,22 @@ class Translator {
           fmt::format("the source's ACLs expand to more than {} on single topics: create prefixed ACLs at the "
                       "destination yourself, and turn `acls` off",
                       acls_max));
+  }
+
+  bool has_had_acls(const std::string& name, const OwnedTopic& topic) const {
+    const auto stored = ledger_.topics.find(name);
+    return stored != ledger_.topics.end() && stored->second.topic_id == topic.id && !stored->second.acls.copy.empty();
+  }
+
+  // Under allow.everyone.if.no.acl.found, revoking a copy's last ACL would let everybody read it.
+  void keep_closed(const std::string& name, TopicAccess& entry) {
+    for (const auto& principal : entry.mirror_principals) {
+      admit(principal, {literal(Resource::topic, name)}, entry.acls);
+      remarks.insert(log::printable(
+          fmt::format("topic {} has lost its last ACL at the source, and {} keeps its own so that the copy is not open "
+                      "to all. Give its clients ACLs at the source",
+                      name, principal)));
+    }
   }
 
   // Under allow.everyone.if.no.acl.found, a topic's first ACL would lock the mirror out.

@@ -11,9 +11,11 @@ using OffsetsOfGroups = std::map<std::string, std::shared_ptr<const kafka::Group
 // A mirror renews an entry every hour, for as long as the source has the group's offset.
 constexpr std::chrono::milliseconds entry_age_max = std::chrono::hours(3);
 
-// Applications commit in a topic once it is promoted.
-bool is_compared(const TopicFacts& topic) {
-  return is_a_copy(topic.destination.record) && !topic.options.groups.empty();
+// Applications commit in a topic once it is promoted. The commits of a failover test must not outlast a real failover.
+bool is_compared(const Facts& facts, const TopicFacts& topic) {
+  const auto& record = topic.destination.record;
+  const bool is_test = record && record->is_released && facts.request.purpose == Purpose::failover;
+  return (is_a_copy(record) || is_test) && !topic.options.groups.empty();
 }
 
 // Share groups are left out, because Kafka's tools reset them in another way.
@@ -67,11 +69,19 @@ void compare_partition(const TopicFacts& topic, std::int32_t index, const Journa
 
 // A group at the log start skips nothing.
 Async<> forget_harmless(kafka::Client& destination, const OffsetsOfGroups& groups, OffsetsByGroup& ahead) {
-  for (auto& entry : ahead)
-    for (const auto& one : std::exchange(entry.second, {})) {
-      const auto start = co_await destination.offset(one.first, kafka::OffsetSpec::log_start);
-      if (groups.at(entry.first)->at(one.first).offset > start) entry.second.insert(one);
-    }
+  std::map<TopicPartition, Async<std::int64_t>> pending;
+  for (const auto& entry : ahead)
+    for (const auto& one : entry.second)
+      if (!pending.contains(one.first))
+        pending[one.first] = destination.offset(one.first, kafka::OffsetSpec::log_start);
+  std::map<TopicPartition, std::int64_t> starts;
+  for (auto& entry : pending) {
+    const auto start = co_await entry.second;
+    starts[entry.first] = start;
+  }
+  for (auto& [group, offsets] : ahead)
+    std::erase_if(offsets,
+                  [&](const auto& one) { return groups.at(group)->at(one.first).offset <= starts.at(one.first); });
   std::erase_if(ahead, [](const auto& entry) { return entry.second.empty(); });
 }
 
@@ -83,7 +93,7 @@ Async<> compare(const Facts& facts, kafka::Client& destination, JournalCompariso
   const bool is_read = co_await journal.update(table);
   if (!is_read) throw std::runtime_error(journal.refusal());
   for (const auto& topic : facts.topics)
-    for (std::int32_t index = 0; is_compared(topic) && index < std::ssize(topic.partitions); ++index)
+    for (std::int32_t index = 0; is_compared(facts, topic) && index < std::ssize(topic.partitions); ++index)
       compare_partition(topic, index, table.values, groups, result);
   co_await forget_harmless(destination, groups, result.ahead);
 }
@@ -92,7 +102,8 @@ Async<> compare(const Facts& facts, kafka::Client& destination, JournalCompariso
 
 Async<JournalComparison> compare_with_journal(const Facts& facts, kafka::Client& destination) {
   JournalComparison result;
-  if (std::ranges::none_of(facts.topics, is_compared)) co_return result;
+  if (std::ranges::none_of(facts.topics, [&](const auto& topic) { return is_compared(facts, topic); }))
+    co_return result;
   try {
     const bool has_finished = co_await finishes_within(destination.scheduler(), std::chrono::seconds(30),
                                                        compare(facts, destination, result));

@@ -77,7 +77,7 @@ void assess_deselected(const Facts& facts, const TopicFacts& topic, std::int64_t
                "no running mirror selects it any more, so its copy lacks the records and commits since " +
                    past_time_text(selected_at, facts.timestamp),
                facts.uses_source()
-                   ? "Select it again, or leave it out of this command."
+                   ? "Select it again, or release or delete its copy."
                    : "Move the groups that write to it back to the input of its last records. If applications do not "
                      "need it, leave it out of this command, or accept deselected.");
 }

@@ -34,10 +34,11 @@ void assess_selection(const Facts& facts, Collector& findings) {
   std::set<std::string> unconfirmed;
   for (const auto& topic : facts.topics) {
     const auto& record = topic.destination.record;
-    if (!record || !record->is_copied()) continue;
+    if (!record || !(record->is_copied() || record->is_released)) continue;
     if (record->source_cluster_id == facts.source.id && record->source_topic_id == topic.topic.id &&
         topic.source.exists() && (!is_fenced(topic.source.config) || record->unfenced))
       findings.add(kinds::source_responds, "", "the source responds", facts.remedy(remedies::move_without_loss));
+    if (!record->is_copied()) continue;
     if (record->source_cluster_id != facts.source.id && !topic.source.exists())
       unconfirmed.insert(record->source_cluster_id);
     if (record->source_cluster_id == facts.source.id || is_recorded_by(config, *record)) return;

@@ -113,6 +113,18 @@ void select_list(Facts& facts, const ReportValues& values, const StoredRecords& 
       if (!facts.list[name].is_lacking()) facts.list[name] = std::move(topic);
 }
 
+void note_deleted_copies(Facts& facts, const StoredRecords& records, const kafka::Metadata& destination) {
+  using enum ListEntry::State;
+  for (auto& [name, topic] : facts.list) {
+    const auto copy = facts.request.config.topic_prefix + name;
+    const auto& record = readable_record(records, copy);
+    const bool is_selected = topic.state == mirrored || topic.state == promoted || topic.state == outgrown;
+    if (is_selected && !topic.gap && record && (record->is_copied() || record->is_released) &&
+        !destination.topics.contains(copy))
+      topic.gap = Gap::uncopied;
+  }
+}
+
 std::set<std::string> leftover_copies(const Facts& facts) {
   const auto& config = facts.request.config;
   std::set<std::string> deleted;

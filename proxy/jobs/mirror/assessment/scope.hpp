@@ -15,6 +15,8 @@ void select_scope(Facts& facts, const Listings& listings);
 
 // Sets the list of `facts`, after its topics.
 void select_list(Facts& facts, const ReportValues& values, const StoredRecords& records);
+// Gives a gap to the listed topics whose copy was deleted, as by `release --discard`, and not made again.
+void note_deleted_copies(Facts& facts, const StoredRecords& records, const kafka::Metadata& destination);
 // The copies of topics that were deleted at the source, which a failover leaves out so that no failback brings them
 // back. It promotes them if it selects no other topic.
 std::set<std::string> leftover_copies(const Facts& facts);

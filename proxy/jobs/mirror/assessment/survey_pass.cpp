@@ -20,6 +20,7 @@ Async<> find_holds(SurveyPass& pass, Scheduler::Duration elapsed) {
 
 void read_list(SurveyPass& pass, const ReportValues& values) {
   select_list(pass.facts, values, pass.records);
+  if (!pass.facts.uses_source()) note_deleted_copies(pass.facts, pass.records, pass.destination.metadata());
   pass.facts.deselected =
       deselected_copies(pass.facts.list, pass.records, pass.destination.metadata(), pass.config.topic_prefix);
 }

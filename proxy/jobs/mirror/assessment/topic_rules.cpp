@@ -186,8 +186,8 @@ class TopicRules {
     if (record_->is_released && facts_.request.purpose == Purpose::failover)
       return add(kinds::released,
                  "it was released, so it has the records and commits of that test, and lacks the source's since",
-                 "Reset the groups that have committed during the test. To use the topic as it is, repeat the failover "
-                 "with --accept released.");
+                 "Reset the groups that `group_ahead` names. To use the topic as it is, repeat the failover with "
+                 "--accept released.");
     if (record_->is_released && record_->state == State::promoted)
       return add(kinds::released, "it was released, and a mirror copies it again only after it is deleted",
                  remedies::exclude_released);

@@ -24,12 +24,17 @@ bool needs_failover(const assessment::Facts& facts, const assessment::TopicFacts
          (standing == Standing::promoted && topic.destination.record->state == State::committed);
 }
 
+constexpr std::array passing_kinds{&kinds::group_ahead, &kinds::missed_tombstones, &kinds::unconfirmed_end};
+
 // Which topic the applications use afterwards.
 enum class Live { copy, source };
 
 // Its cutover offsets are found when the partitions are sealed.
-TopicRecord committed(TopicRecord record, std::int64_t timestamp, Live live) {
-  if (record.state != State::committed) record.cutover = {{}, timestamp};
+TopicRecord committed(TopicRecord record, std::int64_t timestamp, Live live, std::vector<std::string> failed_for) {
+  if (record.state != State::committed) {
+    record.cutover = {{}, timestamp};
+    record.failed_for = std::move(failed_for);
+  }
   record.is_released = record.is_released || live == Live::source;
   return in_state(std::move(record), State::committed);
 }
@@ -57,7 +62,8 @@ class Failover final : public Operation {
           taken_over_.push_back(topic.topic);
     if (!taken_over_.empty())
       report_.plan = {"use " + count_of(taken_over_.size(), "released topic") + " in place of the source"};
-    if (pending_.empty() && !taken_over_.empty()) co_return;
+    if (live_ == Live::copy) recall_failures();
+    if (pending_.empty() && !taken_over_.empty()) co_return co_await refuse_if_source_responds();
     if (pending_.empty() && !report_.is_refused() && advises_consumers()) {
       co_await rewinds_.read_offsets();
       report_rewinds();
@@ -104,7 +110,8 @@ class Failover final : public Operation {
       if (!record || record->phase() == TopicRecord::Phase::reversing)
         throw FatalError("the record of topic " + topic.destination_name + " has changed meanwhile");
       if (record->state != State::promoted)
-        changes[topic.destination_name] = {record, committed(*record, destination_.scheduler().timestamp(), live_)};
+        changes[topic.destination_name] = {
+            record, committed(*record, destination_.scheduler().timestamp(), live_, passing_failures())};
     }
     std::erase_if(pending_, [&](const SelectedTopic& topic) { return !changes.contains(topic.destination_name); });
     report_.advice = "Repeat the command to finish.";
@@ -127,8 +134,8 @@ class Failover final : public Operation {
                      ". When the source returns, run `reverse`.";
     if (live_ == Live::source)
       report_.advice =
-          "The topics are no standby any more. After a test, repeat the command with --discard. Otherwise exclude them "
-          "from their mirror, or stop it.";
+          "The topics are no standby any more. After a test, repeat the command with --discard, which also needs the "
+          "source. Otherwise exclude them from their mirror, or stop it.";
     if (!left_out_.empty())
       throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
                        left_out_.front().text());
@@ -137,6 +144,27 @@ class Failover final : public Operation {
 
  private:
   bool accepts(const FindingType& type) const { return context_.config.accepted.contains(type.code); }
+
+  // What fails this failover, and is no longer looked for in a promoted topic.
+  std::vector<std::string> passing_failures() const {
+    std::vector<std::string> codes;
+    if (live_ == Live::copy && !context_.config.is_of_switch())
+      for (const auto* kind : passing_kinds)
+        if (report_.findings.has(*kind) && !accepts(*kind)) codes.emplace_back(kind->code);
+    return codes;
+  }
+
+  // A later wave does not fail for the topics of an earlier one.
+  void recall_failures() {
+    for (const auto& topic : facts_.topics) {
+      const auto& record = topic.destination.record;
+      if (!record || !record->is_promoted() || (!pending_.empty() && record->state != State::committed)) continue;
+      for (const auto* kind : passing_kinds)
+        if (std::ranges::count(record->failed_for, kind->code) > 0)
+          report_.warn(*kind, {}, "an earlier run of the failover has failed with this finding",
+                       std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
+    }
+  }
 
   // `reverse` refuses a released topic, because its source is still the live one.
   Async<> take_over(const SelectedTopic& topic) {
@@ -228,7 +256,7 @@ class Failover final : public Operation {
   void fail_if_lacking() {
     const auto* lack = find_lack();
     if (lack == nullptr) return;
-    report_.advice = "Deal with what is missing before the applications start; repeating the command does not help." +
+    report_.advice = "Deal with what is missing before the applications start; repeating alone does not help." +
                      (report_.advice.empty() ? "" : " " + report_.advice);
     throw FatalError("the topics have failed over, but more than the latest records is missing: " + lack->text());
   }

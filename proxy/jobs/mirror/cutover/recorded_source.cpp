@@ -8,7 +8,7 @@ namespace {
 
 // A promotion may have fenced the source of a copy with `unfenced`, which then loses nothing.
 bool may_lose_records(const std::optional<TopicRecord>& record) {
-  return record && record->is_copied() && !record->unfenced;
+  return record && (record->is_copied() || record->is_released) && !record->unfenced;
 }
 
 Async<bool> has_source_topic(const assessment::Facts& facts, kafka::Client& client) {

@@ -206,7 +206,9 @@ Async<MirrorOutcome> Engine::copy_once() {
     throw FatalError(topics_.selection()->unmatched_message());
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(fmt::format(
-        "topics that were promoted or released at the destination ({}) are not copied: exclude them", promoted));
+        "topics that were promoted or released at the destination ({}) are not copied: exclude them, or run `reverse` "
+        "for a failback",
+        promoted));
   if (clusters_.has_hidden_groups && !clusters_.accepts("no_groups")) co_return MirrorOutcome::failed;
   if (!has_groups || !has_log_starts || overtaken != gaps.end()) co_return MirrorOutcome::failed;
   const auto outcome = result.outcome();

@@ -62,7 +62,8 @@ inline constexpr Remedy check_replaced_source{
     "--from, or exclude the topic.",
     "Check the clusters' addresses in the file. If they are right, exclude the topic.", Deletion::offered};
 inline constexpr Remedy exclude_released{
-    "Exclude it. After a test, discard it with `mirrorpid release --discard`, which loses the test's records.",
+    "After a test, discard it with `mirrorpid release --discard`, which loses the test's records. If the source is "
+    "lost, `mirrorpid failover` says what to do. Otherwise exclude it.",
     "Exclude it."};
 inline constexpr Remedy check_foreign_copy{
     "Check --from, or let a mirror from this source take it over.",

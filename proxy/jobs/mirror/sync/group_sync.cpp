@@ -27,6 +27,10 @@ bool is_journaled(const OffsetState& state, const JournalEntries& entries) {
   return entries.synced->timestamp == 0 && offset > entries.synced->offset && offset <= state.source.offset;
 }
 
+bool has_members(const kafka::Error& error) {
+  return error.code() == Code::unknown_member_id || error.code() == Code::non_empty_group;
+}
+
 }  // namespace
 
 GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier& barrier)
@@ -202,7 +206,7 @@ Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Mem
     for (const auto& [partition, lag] : memory->lags)
       if (lag.destination() < 0 && !error.is_retriable()) memory->missing.insert(partition);
     const auto code = error.code();
-    if (code == Code::unknown_member_id || code == Code::non_empty_group)
+    if (has_members(error))
       warn_once(*memory, "group " + group.id + " has members at the destination, so its offsets are not synced");
     else if (group.type == kafka::GroupType::share &&
              (code == Code::unsupported_api || code == Code::unsupported_version))
@@ -404,7 +408,7 @@ Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory
   std::set<std::string> topics;
   for (const auto& entry : commits) topics.insert(entry.first.topic);
   const auto guard = clusters_.records.guard(std::move(topics));
-  const auto refused = co_await clusters_.destination.commit_offsets(group, commits, guard);
+  const auto refused = co_await commit(group, commits, states, guard);
   if (!commits.empty()) memory.warning.clear();
   for (const auto& entry : synced) {
     if (refused.contains(entry.first)) continue;
@@ -413,6 +417,34 @@ Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory
   }
   if (!refused.empty()) throw kafka::Error(refused.begin()->second);
   if (renews) memory.next_renewal = clusters_.scheduler.now() + renewal_interval;
+}
+
+// The members that make the broker refuse a commit may reach its offsets themselves, and the journal must not then take
+// their commit for the mirror's.
+Async<GroupSync::Refusals> GroupSync::commit(kafka::Group group, const kafka::GroupOffsets& commits,
+                                             const States& states, kafka::SendGuard guard) {
+  std::exception_ptr failure;
+  Refusals refused;
+  try {
+    refused = co_await clusters_.destination.commit_offsets(group, commits, guard);
+  } catch (const kafka::Error& error) {
+    if (!has_members(error)) throw;
+    failure = std::current_exception();
+  }
+  const auto now = clusters_.scheduler.timestamp();
+  Async<bool> journaled;
+  for (const auto& [partition, target] : commits) {
+    const auto& state = states.at(partition);
+    const bool is_refused = failure || (refused.contains(partition) && has_members(refused.at(partition)));
+    if (!is_refused || !state.may_read_copy || (state.destination && state.destination->offset == target.offset))
+      continue;
+    const auto kept = state.destination && !state.is_own_commit() ? state.destination->offset : -1;
+    journaled = journal_.put(synced_key(group.id, partition), serialize(JournalEntry{kept, -1, now}));
+    journaled = journal_.put(left_key(group.id, partition), serialize(JournalEntry{target.offset, -1, now}));
+  }
+  if (!journaled.is_done()) co_await journaled;
+  if (failure) std::rethrow_exception(failure);
+  co_return refused;
 }
 
 void GroupSync::warn_once(Memory& memory, const std::string& message) const {

@@ -80,6 +80,9 @@ class GroupSync {
   Async<> await_release(std::shared_ptr<const kafka::GroupOffsets> source, const CopiedPartitions& copied,
                         Memory& memory);
   Async<> release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory);
+  using Refusals = std::map<TopicPartition, kafka::Error>;
+  Async<Refusals> commit(kafka::Group group, const kafka::GroupOffsets& commits, const States& states,
+                         kafka::SendGuard guard);
   Async<> consult_journal(const std::string& group, States& states, Memory& memory);
   Async<> keep_unreleased(const std::string& group, States& states, Memory& memory);
   void ensure_safe(const States& states, const kafka::GroupOffsets& released) const;

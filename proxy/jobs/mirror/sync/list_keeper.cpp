@@ -13,13 +13,14 @@ constexpr auto list_repair_interval = 30s;
 constexpr std::chrono::milliseconds list_renewal_interval = 5min;  // the list's topic has a retention
 constexpr auto list_age_max = 30s;
 
-// A one-off run with fewer topics must not take them out of a service's list. Readers ignore the suffix.
+constexpr auto single_run_suffix = "/once";  // readers ignore it
+
+// A one-off run with fewer topics must not take them out of a service's list.
 std::string id_of_single_run(const std::string& id, const ListEntries& stored, const std::string& topic) {
-  constexpr auto suffix = "/once";
   const auto found = stored.find(topic);
   const bool is_of_service = found != stored.end() && found->second.state != ListEntry::State::deselected &&
-                             !found->second.mirror.ends_with(suffix);
-  return is_of_service ? found->second.mirror : id + suffix;
+                             !found->second.mirror.ends_with(single_run_suffix);
+  return is_of_service ? found->second.mirror : id + single_run_suffix;
 }
 
 }  // namespace
@@ -169,6 +170,7 @@ ListEntries ListKeeper::deselected_entries(const ListEntries& stored, const List
   for (const auto& [name, entry] : stored) {
     // A failover leaves out the copy of a deleted topic, which it would otherwise promote.
     if (selected.contains(name) || entry.state == ListEntry::State::deleted || selects(config, name)) continue;
+    if (!clusters_.is_service && !entry.mirror.ends_with(single_run_suffix)) continue;
     const auto& record = readable_record(clusters_.records.all(), config.topic_prefix + name);
     const bool is_own =
         own_lists_.contains(entry.mirror) || (config.is_from_file() && record && record->mirror.name == config.name &&
@@ -202,7 +204,8 @@ Async<kafka::Nothing> ListKeeper::write() {
     if (renews || !is_listed || (!has(stored, one) && (repairs || !has(*written_, one))))
       writes.emplace_back(key_prefix_ + one.first, serialize(one.second));
   }
-  if (repairs && clusters_.is_service)
+  // The offsets of a one-off run overtake the topics that the earlier runs had and this one lacks.
+  if (repairs && (clusters_.is_service || !clusters_.config.groups.empty()))
     for (const auto& one : deselected_entries(stored, entries))
       if (renews || !has(stored, one)) writes.emplace_back(key_prefix_ + one.first, serialize(one.second));
   // The entry of a topic that is gone from both clusters would otherwise last until the retention ends. A gap would

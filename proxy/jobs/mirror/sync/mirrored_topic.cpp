@@ -151,6 +151,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_return State::frozen;
   }
 
+  if (!settings_) co_await keeper_.withdraw_open_copy();
   co_await clusters_.require_private(topic_, settings_ ? kafka::Freshness::cached : kafka::Freshness::refreshed);
 
   // Replicators start only after this attempt, so that the topic is configured before their first write.

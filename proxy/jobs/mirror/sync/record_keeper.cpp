@@ -19,9 +19,7 @@ using kafka::OffsetSpec;
 // A one-off run with fewer options must not make a later promotion skip groups or ACLs.
 void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
   if (clusters.is_service) options = {};
-  auto own = clusters.options();
-  own.groups = groups_for(clusters.config, options);
-  options.add(own);
+  options.add(clusters.options());
 }
 
 // An offline partition must not keep the others from starting.
@@ -231,6 +229,14 @@ void RecordKeeper::note_options() {
   if (clusters_.holds_offsets() && !record_->mirror.groups.empty() && !record_->mirror.holds_offsets)
     clusters_.unheld_topics.insert(topic_.name);
   add_options(record_->mirror, clusters_);
+}
+
+Async<> RecordKeeper::withdraw_open_copy() {
+  if (!settled_record_ || !settled_record_->mirror.accepts_open_copy || clusters_.accepts("open_copy")) co_return;
+  auto record = *settled_record_;
+  record.mirror.accepts_open_copy = record_->mirror.accepts_open_copy = false;
+  co_await store(record);
+  settled_record_ = record;
 }
 
 void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record) {

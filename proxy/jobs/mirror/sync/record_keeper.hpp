@@ -39,6 +39,8 @@ class RecordKeeper {
 
   // Only at a mirror's start, so that instances with different options do not keep replacing each other's.
   void note_options();
+  // Commands go by the recorded acceptance of `open_copy`, so a mirror that lacks it takes it back.
+  Async<> withdraw_open_copy();
   // Brings the current record up to date with the source.
   void note_source(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record);
   // Takes a late start out of the current record once the history has expired, and adds missing `first_ends`.

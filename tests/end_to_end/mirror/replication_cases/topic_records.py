@@ -37,7 +37,7 @@ class Cases(Case):
     def test_copying_works_without_permission_for_topic_records(self):
         log = self.copy_without_permission()
         self.assert_copied()
-        self.verify()
+        self.verify("--group", self.mirror_group)  # no topic record says that this group is the mirror's
         self.assertNotIn(self.topic, self.topic_records())
         self.assert_warning(log, RECORDS_TOPIC)
 

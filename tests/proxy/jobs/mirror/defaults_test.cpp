@@ -94,6 +94,13 @@ TEST_CASE("a restricted topic is not copied to an open cluster, unless that is a
   CHECK(pair.copy_once(accepting(pair.forth, "open_copy")) == 0);
   CHECK(has_all_records(pair.a, pair.b, "orders"));
   CHECK(pair.status(pair.forth).is_ready());
+
+  INFO("a mirror without the acceptance takes it back");
+  pair.fill(pair.a, orders, 1);
+  CHECK(pair.copy_once(pair.forth) == 1);
+  CHECK(pair.status(pair.forth).reasons.contains("open_copy"));
+  pair.expect(3, Verb::promote, pair.forth);
+  CHECK(pair.b.log_end(orders) == pair.a.log_end(orders) - 1);
 }
 
 TEST_CASE("a copy gets its ACLs before its first record") {
@@ -136,7 +143,13 @@ TEST_CASE_METHOD(Defaults, "a failover fails after a test, until the test is dis
   b.commit("billing", orders, 15);
   fill(a, orders, 10);
   SECTION("the source is lost") {
-    CHECK_THAT(fail_over(1), mentions("it was released"));
+    const auto text = fail_over(1);
+    CHECK_THAT(text, mentions("it was released"));
+    CHECK_THAT(text, mentions("orders,0,4 "));
+    b.commit("billing", orders, 4);
+    a.start();
+    expect(3, Verb::failover, accepting(forth, "released"));
+    a.stop();
     expect(0, Verb::failover, accepting(forth, "released"));
     CHECK_FALSE(record(b, "orders").value().is_released);
   }
@@ -150,11 +163,83 @@ TEST_CASE_METHOD(Defaults, "a failover fails after a test, until the test is dis
     fail_over(0);
     CHECK((synced() == 4 && b.read(orders).size() == 20));
   }
+  SECTION("the source is lost before the topic is copied again") {
+    mirror.reset();
+    auto test = forth;
+    test.config.topics = {"orders"};
+    expect(0, Verb::discard, test);
+    forth.config.topics = {"o.*"};
+    CHECK_THAT(fail_over(1), mentions("orders: the mirror could not copy it"));
+  }
   SECTION("the source's topic is gone") {
     a.delete_topic("orders");
     expect(3, Verb::discard, forth);
     CHECK(b.has_topic("orders"));
   }
+}
+
+TEST_CASE_METHOD(Defaults, "a repeated failover fails for a group that was ahead, until that is accepted") {
+  start();
+  b.commit("billing", orders, 9);
+  fail_over(1);
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("--accept group_ahead"));
+  expect(0, Verb::failover, accepting(forth, "group_ahead"));
+}
+
+TEST_CASE_METHOD(Defaults, "a reader of the copy that reaches the source's offset still keeps its own") {
+  start();
+  subscribe(b, "billing");
+  a.commit("billing", orders, 6);
+  run_for(30s);
+  b.commit("billing", orders, 6);
+  run_for(30s);
+  b.set_members("billing", {});
+  a.commit("billing", orders, 9);
+  run_for(1min);
+  CHECK(synced() == 6);
+}
+
+TEST_CASE_METHOD(Defaults, "a run with the default groups undoes an earlier one without any") {
+  auto without_groups = forth;
+  without_groups.config.groups.clear();
+  without_groups.config.has_default_groups = false;
+  REQUIRE(copy_once(without_groups) == 0);
+  REQUIRE(copy_once(forth) == 0);
+  a.commit("billing", orders, 9);
+  expect(0, Verb::promote, forth);
+  CHECK(synced() == 9);
+}
+
+TEST_CASE_METHOD(Defaults, "a single run for fewer topics deselects the others") {
+  REQUIRE(copy_once(forth) == 0);
+  fill(a, output, 1);
+  a.commit("billing", orders, 9);
+  auto fewer = forth;
+  fewer.config.topics = {"orders"};
+  REQUIRE(copy_once(fewer) == 0);
+  if (GENERATE(false, true)) {
+    CHECK_THAT(fail_over(1), mentions("output: no running mirror selects it"));
+  } else {
+    REQUIRE(copy_once(forth) == 0);
+    fail_over(0);
+  }
+}
+
+TEST_CASE("a copy stays closed when its source loses its last ACL") {
+  // The mirror cannot tell such a source from one that it reads as a super user.
+  const memory::Options lenient{.has_authorizer = true, .allows_everyone = true};
+  Defaults pair(lenient, lenient);
+  const auto remove_topic_acls = [](Cluster& cluster) {
+    for (const auto& acl : kafka::Acls(cluster.acls()))
+      if (acl.resource == Acl::Resource::topic) cluster.remove_acl(acl);
+  };
+  remove_topic_acls(pair.b);
+  pair.start();
+  pair.a.add_acl(allow(app, Operation::read, "billing", Acl::Resource::group));  // a source without any is suspect
+  remove_topic_acls(pair.a);
+  pair.run_for(2min);
+  CHECK_FALSE(pair.b.may(app, Acl::Resource::topic, "orders", Operation::describe));
+  CHECK_FALSE(pair.b.may("User:stranger", Acl::Resource::topic, "orders", Operation::read));
 }
 
 TEST_CASE_METHOD(Defaults, "a promoted topic is not discarded") {

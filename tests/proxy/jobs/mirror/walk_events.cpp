@@ -99,9 +99,9 @@ void OperatorWalk::truncate(const Cluster& cluster, std::int64_t from, const Cau
 }
 
 void OperatorWalk::delete_at_live(std::int64_t end, const Cause& cause) {
-  const auto live_keys = written_.keys_in(*live_);
+  const auto is_last_copy = written_.only_at(*live_);
   written_.excuse(cause, [&](const auto& record) {
-    return record.offset < end && (!lost_at_live_.contains(record.key) || live_keys.contains(record.key));
+    return record.offset < end && (!lost_at_live_.contains(record.key) || is_last_copy(record));
   });
 }
 

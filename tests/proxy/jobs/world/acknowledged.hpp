@@ -16,7 +16,6 @@ class Acknowledged {
   Acknowledged(World& world, std::vector<Cluster*> clusters) : world_(world), clusters_(std::move(clusters)) {}
 
   void add(const Cluster& cluster, const TopicPartition& partition, std::int64_t offset, std::string key);
-  std::set<std::string> keys_in(const Cluster& cluster) const;
   // Those that this cluster has now, and no other.
   Filter only_at(const Cluster& cluster) const;
   void excuse(const Cause& cause, const Filter& may_be_lost);
@@ -29,6 +28,8 @@ class Acknowledged {
     int number = 0;  // rises when a cluster uses offsets again
     std::int64_t end = 0;
   };
+
+  std::set<std::string> keys_in(const Cluster& cluster) const;
 
   World& world_;
   std::vector<Cluster*> clusters_;
