@@ -180,8 +180,7 @@ class Authentication(unittest.TestCase):
         endpoint.responding.clear()
         mirror = self.start_mirror(self.files.oauth(endpoint), "stalled")
         wait_until(lambda: endpoint.forms and mirror.log().count("\n") > 2, TIMEOUT, "a log line after the two notes")
-        self.assertEqual(mirror.terminate(), 1, mirror.log_tail())
-        self.assertIn("the latest group offsets are not synced", mirror.log())
+        self.assertEqual(mirror.terminate(), 0, mirror.log_tail())
 
     def test_each_cluster_has_its_own_kerberos_principal(self):
         reader, writer = self.kdc.add("reader"), self.kdc.add("writer")

@@ -207,7 +207,7 @@ class Faults(unittest.TestCase):
         wait_until(lambda: "partitions handed over" in mirror.log(), TIMEOUT, "the end of its membership")
         self.source.kill(1)
         self.addCleanup(self.source.start, 1)
-        self.assertEqual(mirror.terminate(), 1)
+        self.assertEqual(mirror.terminate(), 0)
         self.assertIn("the latest group offsets are not synced", mirror.log())
 
     def test_nothing_is_lost_doubled_or_moved(self):

@@ -260,6 +260,11 @@ Async<bool> Engine::finish(MirrorOutcome outcome) {
   if (outcome != MirrorOutcome::running || clusters_.config.groups.empty() || clusters_.config.copies_only_records ||
       is_retired())
     co_return true;
+  // A restart may come during a rebalance, which is no failure of a mirror whose groups nobody has named.
+  if (!is_member() && clusters_.config.has_default_groups) {
+    log::warn(no_final_group_sync);
+    co_return true;
+  }
   if (!is_member()) {
     log::error(no_final_group_sync);
     co_return false;

@@ -40,7 +40,7 @@ std::unique_ptr<Instance> MirrorJob::start(Setting setting) {
 }
 
 std::string MirrorJob::unstarted_problem() const {
-  return config_.groups.empty() ? "" : no_final_group_sync;
+  return config_.groups.empty() || config_.has_default_groups ? "" : no_final_group_sync;
 }
 
 }  // namespace proxy
