@@ -20,8 +20,8 @@ set(is_unity "$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>")
 target_compile_options(dev INTERFACE "$<$<NOT:${is_unity}>:-Wshadow>"
                        "$<$<AND:${is_unity},$<CXX_COMPILER_ID:GNU>>:-Wshadow=local;-Wno-subobject-linkage>")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Not ours: the macros of librdkafka's rd_kafka_producev.
-  target_compile_options(dev INTERFACE -Wno-gnu-statement-expression-from-macro-expansion)
+  # Not ours: the macros of librdkafka's rd_kafka_producev, and __COUNTER__ in those of Catch2.
+  target_compile_options(dev INTERFACE -Wno-gnu-statement-expression-from-macro-expansion -Wno-c2y-extensions)
 endif()
 # Only for the compilers that CI runs: a warning that CI cannot see must not stop a user's build.
 if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)")

@@ -12,7 +12,7 @@ from tests.scripts.test_findings import PAGE, codes_in, sections_of, sources
 def words_of(markdown: str) -> list[str]:
     """As a browser shows them, with a label in place of each bullet."""
     labelled = markdown.replace("\n- ", "\nCause: ").replace("\n  - ", "\nRemedy: ")
-    return re.sub(r"\]\([^)]*\)|\[|\*\*", "", labelled).split()
+    return re.sub(r"\]\([^)]*\)|\[(?!\])|\*\*", "", labelled).split()
 
 
 class Explain(unittest.TestCase):

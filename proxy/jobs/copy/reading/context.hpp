@@ -61,11 +61,12 @@ struct TopicSettings {
   std::vector<std::int64_t> history_ends = {};  // see TopicRecord
   bool is_source_compacted = false;
   bool is_destination_compacted = false;
-  std::int64_t delete_retention_ms = 0;  // of the source
-  std::size_t batch_size_max = 1 << 20;  // of the destination
-  std::string write_block = {};          // why nothing may be written now
+  bool may_be_emptied = false;              // to catch up with the source's log start
+  bool may_have_connector_offsets = false;  // of Kafka Connect, which must not arrive before the connectors' output
+  std::int64_t delete_retention_ms = 0;     // of the source
+  std::size_t batch_size_max = 1 << 20;     // of the destination
+  std::string write_block = {};             // why nothing may be written now
   RetentionRules retention = {};
-  bool may_be_emptied = false;  // to catch up with the source's log start
   std::chrono::milliseconds log_start_delay = {};
   // Set by a replicator whose write was refused. The topic task then checks the settings at once, which clears it.
   mutable bool is_doubted = false;
@@ -78,7 +79,6 @@ struct TopicSettings {
   bool has_other_records = false;                  // at the last check, in a topic that never was a copy
   bool existed_before = false;                     // see TopicRecord
   std::int64_t complete_at = 0;                    // a time at which the copy lacked no tombstone; 0: none is known
-  bool may_have_connector_offsets = false;  // of Kafka Connect, which must not arrive before the connectors' output
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
   // Where the copy is to begin while its source begins at `source_start`.

@@ -107,6 +107,8 @@ struct TopicRecord {
   std::vector<Upstream> ancestors = {};   // what the source descends from through a promotion
   bool is_end_unconfirmed = false;        // no mirror has compared the logs since a backfill
   bool is_released = false;               // promoted by `release`, so the source is still the live topic
+  bool existed_before = false;            // no mirror has created the topic, so it may have consumers that nobody sees
+  bool may_lack_tombstones = false;       // until `verify` passes
   std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed
   std::string held_retention = {};        // the real retention.ms of a source that its promotion has left at -1
 
@@ -120,8 +122,6 @@ struct TopicRecord {
   std::vector<std::int64_t> first_ends = {};     // the source's high watermarks when the copy began
   std::vector<std::int64_t> upstream_ends = {};  // the latest `first_ends` of the copies before this one in a chain
   std::int64_t began_at = 0;                     // when the copy was empty; 0: unknown
-  bool existed_before = false;       // no mirror has created the topic, so it may have consumers that nobody sees
-  bool may_lack_tombstones = false;  // until `verify` passes
   // The codes for which the failover has failed, and which cannot be found again once applications use the topic.
   std::vector<std::string> failed_for = {};
 

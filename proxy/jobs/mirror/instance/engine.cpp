@@ -63,7 +63,7 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       groups_(clusters_, barrier_),
       log_starts_(clusters_, barrier_, groups_),
       access_(clusters_),
-      reporter_(clusters_, topics_, assignment_, groups_, barrier_.store()),
+      reporter_(clusters_, assignment_, groups_, barrier_.store()),
       record_task_(clusters_.records.watch()),
       topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)](std::set<std::string> ready) {
         assignment_.update();

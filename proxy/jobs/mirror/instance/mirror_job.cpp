@@ -23,7 +23,7 @@ Async<std::optional<MirrorStatus>> MirrorJob::retired_status(kafka::Client& dest
 
 Async<> MirrorJob::tend_destination(kafka::Client& destination) {
   stuck_backfills_.clear();
-  BackfillWatch watch(config_, destination, stuck_backfills_);
+  BackfillWatch watch(destination, stuck_backfills_);
   co_await watch.run();
 }
 

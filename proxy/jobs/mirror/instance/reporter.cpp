@@ -4,10 +4,9 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment,
-                   const GroupSync& groups, const GapStore& stored)
+Reporter::Reporter(MirrorClusters& clusters, const Assignment& assignment, const GroupSync& groups,
+                   const GapStore& stored)
     : clusters_(clusters),
-      topics_(topics),
       assignment_(assignment),
       groups_(groups),
       stored_(stored),

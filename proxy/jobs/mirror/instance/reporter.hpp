@@ -9,8 +9,7 @@ namespace proxy {
 // does not report, so an outage of the source leaves the last values in place.
 class Reporter {
  public:
-  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment, const GroupSync& groups,
-           const GapStore& stored);
+  Reporter(MirrorClusters& clusters, const Assignment& assignment, const GroupSync& groups, const GapStore& stored);
 
   void note_rebalance();
   // Ends the task with a last report, within a few seconds.
@@ -34,7 +33,6 @@ class Reporter {
   Async<> store();
 
   MirrorClusters& clusters_;
-  const TopicSync& topics_;
   const Assignment& assignment_;
   const GroupSync& groups_;
   const GapStore& stored_;

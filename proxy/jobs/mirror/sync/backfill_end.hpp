@@ -1,5 +1,4 @@
 #pragma once
-#include "config/types/mirror.hpp"
 #include "proxy/jobs/copy/model/item_tasks.hpp"
 #include "proxy/jobs/mirror/lifecycle/topic_records.hpp"
 
@@ -28,8 +27,8 @@ class BackfillWatch {
   using Stuck = std::set<std::string>;
 
   // It keeps the copies in `stuck` that lack replicas for a reason that needs the operator.
-  BackfillWatch(const config::Mirror& config, kafka::Client& destination, Stuck& stuck)
-      : config_(config), destination_(destination), stuck_(stuck), records_(destination) {}
+  BackfillWatch(kafka::Client& destination, Stuck& stuck)
+      : destination_(destination), stuck_(stuck), records_(destination) {}
 
   // Runs until it is cancelled.
   Async<> run();
@@ -44,7 +43,6 @@ class BackfillWatch {
   Async<> look();
   Async<> watch(std::string copy, TopicRecord record);
 
-  const config::Mirror& config_;
   kafka::Client& destination_;
   Stuck& stuck_;
   TopicRecords records_;
