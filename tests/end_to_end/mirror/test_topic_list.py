@@ -100,6 +100,7 @@ class TopicList(TopicListCase):
         self.create("tested")
         mirror = self.run_mirror(mirrorpid.program(), "tested")
         wait_until(lambda: "tested" in mirror.log() and end_offsets(self.b, "tested") == {0: 100}, TIMEOUT, "the copy")
+        wait_until(lambda: self.shell.run(f"mirrorpid status {self.forth} tested")[0] == 0, TIMEOUT, "the first report")
         began = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
         self.call(0, f"failover {self.forth} tested --yes --accept source_responds")
         ended = datetime.datetime.now(datetime.UTC)

@@ -312,7 +312,14 @@ Async<> CopyBarrier::look_at_source(Awaited& one) {
   if (!one.is_halted) one.movable_at = clusters_.scheduler.now();
   if (!may_be_purged) co_return;
   const auto start = co_await listing;
-  if (one.copied_before < one.watermark && (!start || *start > one.copied_before)) one.was_purged = true;
+  if (one.copied_before >= one.watermark) co_return;
+  if (start) {
+    one.was_purged = one.was_purged || *start > one.copied_before;
+  } else {
+    // A purge cannot be ruled out yet, so the next look begins where this one did.
+    one.copied = one.copied_before;
+    one.has_arrived = false;
+  }
 }
 
 Async<> CopyBarrier::look_for_output(Awaited& one) {

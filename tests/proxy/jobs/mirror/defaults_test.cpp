@@ -335,6 +335,25 @@ TEST_CASE_METHOD(Defaults, "a failover fails for a copy with another producer's 
   CHECK_THAT(fail_over(1), mentions("output already has records that no mirror wrote"));
 }
 
+TEST_CASE_METHOD(Defaults, "a source that is lost while one purged topic waits leaves no gap in the others") {
+  const TopicPartition stage{"stage", 0};
+  a.create_topic(stage.topic, 1, 1, {{"retention.ms", "-1"}});
+  a.alter_config(output.topic, {{{"retention.ms", "-1"}}});
+  fill(a, stage, 10);
+  start();
+  mirror.reset();
+  a.append_aborted(stage, 5'000'000);
+  a.delete_records(stage, 5'000'000);
+  fill(a, stage, 10);
+  a.produce_in_transaction("User:admin", "open", output, {{clock.timestamp(), "open", "v"}});
+  mirror = start_mirror(*this, forth);
+  REQUIRE(run_until([&] { return b.log_end(stage) > 10; }, 3min));
+  run_for(GENERATE(50ms, 200ms, 1000ms));
+  a.stop();
+  run_for(1min);
+  CHECK_FALSE(run(Verb::failover, forth).text().contains("overtaken"));
+}
+
 TEST_CASE_METHOD(Defaults, "two purged topics are recorded as gaps before their copies are emptied") {
   const std::array stages{TopicPartition{"first", 0}, TopicPartition{"second", 0}};
   for (const auto& stage : stages) {
