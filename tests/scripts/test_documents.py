@@ -85,8 +85,9 @@ class Documents(unittest.TestCase):
                 self.assertEqual(pages.code_blocks(readme, language), pages.code_blocks(opening, language)[:1])
 
     def test_the_readmes_figures_are_those_of_the_benchmarks(self):
-        """The README gives two digits of each."""
-        cells = re.findall(r"(?<=\| )([\d,.]+)( million)?(?= \|)", pages.Page("README.md", {}).sections["Performance"])
+        """The README gives two digits of each. The table of backlogs counts in thousands."""
+        table = pages.Page("README.md", {}).sections["Performance"]
+        cells = re.findall(r"(?<=\| )([\d,.]+)(?:( million)| thousand)?(?= \|)", table)
         figures = {round(float(number.replace(",", "")) * (1e6 if unit else 1), 2) for number, unit in cells}
         measured = re.findall(r"\d+(?:,\d{3})*(?:\.\d+)?", (REPOSITORY / "docs/benchmarks.md").read_text())
         self.assertTrue(figures)
