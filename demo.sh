@@ -33,7 +33,8 @@ install_packages() {  # GROUP
 require_programs() {  # PURPOSE PROGRAM...
   local program missing=()
   for program in "${@:2}"; do command -v "$program" >/dev/null || missing+=("$program"); done
-  [ ${#missing[@]} = 0 ] || fail_with_container_commands "cannot $1 without these programs: ${missing[*]}"
+  [ ${#missing[@]} = 0 ] || fail_with_container_commands "cannot $1 without these programs: ${missing[*]}
+docs/install.md#toolchain says which versions are needed, and how to get them."
 }
 
 demo=(build/release/mirrorpid demo "$@")
