@@ -91,7 +91,7 @@ class Authentication(unittest.TestCase):
         listener = "secure" if "SASL_SSL" in text else "mutual"
         cluster = types.SimpleNamespace(bootstrap=[address] if address else self.broker.login_bootstrap(listener))
         files = ["--source-config", self.write(text), "--destination-config", self.write(destination or text)]
-        return [cluster, cluster, topic, "--prefix", f"{name}.", "--group", name, *files]
+        return [cluster, cluster, topic, "--prefix", f"{name}.", "--group", name, "--accept", "open_copy", *files]
 
     def run_once(self, text, name, **options):
         code, output = copying.run("mirror", *self.arguments(text, name, **options), "--once", timeout=TIMEOUT)
@@ -208,6 +208,7 @@ class Authentication(unittest.TestCase):
         for name, source, destination in (("to-oauth", kerberos, oauth), ("to-kerberos", oauth, kerberos)):
             cluster = {"bootstrap_servers": self.broker.login_bootstrap("secure"), "client_file": self.write(source)}
             mirror = {"name": name, "group": name, "source": cluster, "topics": ["orders"], "topic_prefix": f"{name}."}
+            mirror["accept"] = ["open_copy"]
             with self.service(destination, mirrors=[mirror], log={"level": "trace"}) as service:
                 self.wait_for_copy(f"{name}.orders", len(RECORDS))
                 wait_until(lambda: self.broker.leaders(service.extra["state"]["topic"]), TIMEOUT, "the state topic")

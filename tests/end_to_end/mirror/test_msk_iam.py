@@ -99,7 +99,7 @@ class MskIam(unittest.TestCase):
         )
         cluster = types.SimpleNamespace(bootstrap=self.broker.login_bootstrap("secure"))
         files = ["--source-config", str(file), "--destination-config", str(file)]
-        return [cluster, cluster, topic, "--prefix", "copy.", "--group", topic, *files]
+        return [cluster, cluster, topic, "--prefix", "copy.", "--group", topic, "--accept", "open_copy", *files]
 
     def run_mirror(self, exit_code, *arguments):
         code, output = copying.run("mirror", *arguments, timeout=TIMEOUT)

@@ -7,6 +7,10 @@ namespace {
 
 enum class Side { source, destination };
 
+Acl read_by_everybody(const std::string& topic) {
+  return {Acl::Resource::topic, Acl::Pattern::literal, topic, std::string(any_principal), "*", Acl::Operation::read};
+}
+
 // A cluster that refuses to list its ACLs has an authorizer. At the destination, a topic that has no ACL shows whether
 // that allows everyone, unless the principal may use any topic.
 Async<Exposure> unlisted_exposure(kafka::Client& client, Side side) {
@@ -36,18 +40,22 @@ Async<ReadAccess> read_access(kafka::Client& client, Side side) {
 
 Exposure ReadAccess::exposure_of(const std::string& topic) const {
   if (!acls) return otherwise;
-  const Acl everybody{Acl::Resource::topic, Acl::Pattern::literal, topic, std::string(any_principal), "*",
-                      Acl::Operation::read};
+  const auto everybody = read_by_everybody(topic);
   const auto matching = acls_on(*acls, everybody);
   if (matching.empty()) return otherwise;
   const auto denies = [&](const Acl* acl) { return !acl->allows() && limits(*acl, everybody); };
   return is_covered(everybody, *acls) && std::ranges::none_of(matching, denies) ? Exposure::open : Exposure::restricted;
 }
 
+bool ReadAccess::has_acls_on(const std::string& topic) const {
+  return acls && !acls_on(*acls, read_by_everybody(topic)).empty();
+}
+
+// Two topics that are perhaps open can differ, because a super user reads a source that allows nobody else.
 std::optional<Leak> ReadAccesses::leak(const std::string& topic, const std::string& copy) const {
   const auto exposure = destination.exposure_of(copy);
   const auto original = source.exposure_of(topic);
-  if (exposure <= original) return std::nullopt;
+  if (exposure == Exposure::restricted || original == Exposure::open) return std::nullopt;
   const auto because = [original](const std::string& cause, const std::string& remedy) {
     return Leak{
         (original == Exposure::restricted ? "the source restricts who reads it, but "
@@ -59,10 +67,11 @@ std::optional<Leak> ReadAccesses::leak(const std::string& topic, const std::stri
     return destination.acls ? because("an ACL at the destination lets User:* read the copy", "Remove that ACL")
                             : because("the destination has no authorizer",
                                       "Give the destination an authorizer, and the copy ACLs, for example with --acls");
-  return destination.acls ? because("the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found",
-                                    "Give the copy ACLs, for example with --acls")
-                          : because("the destination does not list its ACLs",
-                                    "Grant the mirror Describe on the destination's cluster resource");
+  return destination.acls
+             ? because("the copy has no ACL, and the destination may have allow.everyone.if.no.acl.found",
+                       source.has_acls_on(topic) ? "Give the copy ACLs, for example with --acls" : "Give the copy ACLs")
+             : because("the destination does not list its ACLs",
+                       "Grant the mirror Describe on the destination's cluster resource");
 }
 
 Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination) {

@@ -14,6 +14,7 @@ struct ReadAccess {
   Exposure otherwise = Exposure::open;  // of a topic without a listed ACL
 
   Exposure exposure_of(const std::string& topic) const;
+  bool has_acls_on(const std::string& topic) const;
 };
 
 struct Leak {
@@ -23,7 +24,7 @@ struct Leak {
 struct ReadAccesses {
   ReadAccess source = {}, destination = {};
 
-  // Nothing if the copy is not more open than its source.
+  // Nothing if the copy cannot be more open than its source.
   std::optional<Leak> leak(const std::string& topic, const std::string& copy) const;
 };
 Async<ReadAccesses> read_accesses(kafka::Client& source, kafka::Client& destination);

@@ -7,7 +7,9 @@
 namespace proxy {
 
 Async<> PrivacyCheck::require(SelectedTopic topic, kafka::Freshness freshness) {
-  if (clusters_.accepts("open_copy")) co_return;
+  // The acceptance may be meant for the mirror's public topics, so the others still get their ACLs first.
+  const bool is_accepted = clusters_.accepts("open_copy");
+  if (is_accepted && !clusters_.config.acls) co_return;
   if (freshness == kafka::Freshness::refreshed || clusters_.scheduler.now() >= valid_until_) co_await read_();
   if (clusters_.config.acls && accesses_.source.acls && accesses_.destination.acls &&
       !access_.has_synced(topic.destination_id) && freshness == kafka::Freshness::refreshed) {
@@ -17,6 +19,7 @@ Async<> PrivacyCheck::require(SelectedTopic topic, kafka::Freshness freshness) {
       co_await read_();
     }
   }
+  if (is_accepted) co_return;
   if (const auto leak = accesses_.leak(topic.name, topic.destination_name))
     throw FatalError(fmt::format("{}. {}", leak->cause, leak->remedy));
 }

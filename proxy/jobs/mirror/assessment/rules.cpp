@@ -97,7 +97,7 @@ void assess_exposure(const Facts& facts, const TopicFacts& topic, Collector& fin
       record && record->is_copied() && record->mirror.accepts_open_copy && facts.request.purpose != Purpose::preflight;
   const bool gets_acls = (facts.request.config.acls || topic.options.acls) &&
                          (!record || facts.request.purpose == Purpose::preflight) && accesses.destination.acls &&
-                         accesses.destination.exposure_of(copy) != Exposure::open;
+                         accesses.source.has_acls_on(name) && accesses.destination.exposure_of(copy) != Exposure::open;
   if (!topic.source.exists() || !is_written || is_accepted || gets_acls) return;
   if (const auto leak = accesses.leak(name, copy)) findings.add(kinds::open_copy, name, leak->cause, leak->remedy);
 }
