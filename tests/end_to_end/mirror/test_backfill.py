@@ -1,12 +1,16 @@
 """The first copy of a history with many holes, to three replicas."""
 
 import json
+import types
 import unittest
 
-from tests.end_to_end import admin, copying, kafka
+from tests.end_to_end import admin, copying, kafka, source_topics
 from tests.end_to_end.mirror import histories
 from tests.end_to_end.mirror.backfill_case import FORCED, TIMEOUT, Backfill
+from tests.support import ports
 from tests.support.process import wait_until
+
+NOT_ENOUGH_REPLICAS = 19
 
 
 class WholeBackfill(Backfill):
@@ -121,6 +125,22 @@ class FollowerDown(Backfill, unittest.TestCase):
         # A broker can learn of the change after the failover has exited. No mirror runs that could make it instead.
         setting = "min.insync.replicas"
         wait_until(lambda: admin.configs(self.destination, "short")[setting] == "2", TIMEOUT, f"{setting}=2")
+
+
+class TooFewReplicas(Backfill, unittest.TestCase):
+    version = "4.4.0"
+    controllers = 3
+
+    def test_one_replica_acknowledges_no_record_after_a_failover(self):
+        self.destination.create_topic("strict", 2, {"min.insync.replicas": 3}, replication_factor=3)
+        self.interrupt_backfill("strict")
+        (idle,) = sorted(set(self.destination.nodes) - set(self.destination.leaders("strict").values()))[-1:]
+        self.destination.stop(idle)
+        lost = types.SimpleNamespace(bootstrap=[f"127.0.0.1:{ports.free_ports()}"])
+        code, output = copying.run("failover", lost, self.destination, "strict", "--yes", "--timeout", "15s")
+        self.assertEqual(code, 1, output)
+        with self.assertRaisesRegex(AssertionError, f"'error_code': {NOT_ENOUGH_REPLICAS},"):
+            source_topics.produce(self.destination, "strict", source_topics.records(1))
 
 
 class ThreeSites(unittest.TestCase):

@@ -30,6 +30,8 @@ from tests.end_to_end.switch.applications import committed_records
 from tests.support import kafka_batch, ports
 from tests.support.process import Process, temporary_directory, wait_until
 
+SUPER_USERS = "User:ANONYMOUS;User:mirror"
+
 
 def codes(findings):
     return {one["code"] for one in findings}
@@ -200,6 +202,27 @@ class Topics(DefaultsCase):
         self.once("foreign")
         write(self.b, "foreign", 1)
         self.find(self.call(1, f"failover {self.lost} foreign --yes"), "foreign_records", "foreign")
+        self.assertIn("foreign_records", codes(self.call(1, f"failover {self.lost} foreign --yes")))
+        self.call(0, f"failover {self.lost} foreign --yes --accept foreign_records")
+
+    def test_two_purged_topics_are_recorded_as_gaps_before_a_copy_is_emptied(self):
+        stages, purged_to = ("stages-first", "stages-second"), 20_100
+        for stage in stages:
+            self.a.create_topic(stage, configs={"retention.ms": -1})
+            write(self.a, stage, 100)
+            admin.commit(self.a, "stages", stage, {0: 0})
+        self.once("'stages-.*' --groups stages")
+        for stage in stages:
+            write(self.a, stage, purged_to - 100)
+            admin.commit(self.a, "stages", stage, {0: purged_to})
+            self.a.delete_records(stage, purged_to)
+        # The transaction keeps the first stage's output from the standby, as a backlog would.
+        with admin.transaction(self.a, "stages-second") as producer:
+            write(self.a, "stages-second", 100, **producer)
+            self.serve("stages", "stages-.*", groups=["stages"])
+            self.mirror.wait_for(lambda: self.b.start_offset("stages-first", 0) > 0, "the first copy to be emptied")
+            self.mirror.stop()
+            self.find(self.call(1, f"failover {self.lost} 'stages-.*' --yes"), "overtaken", "stages-second")
 
     def test_a_failover_fails_for_a_copy_without_its_record(self):
         for topic in ("recorded", "recorded-not"):
@@ -352,7 +375,8 @@ class Privacy(AccessTest):
     def setUpClass(cls):
         cls.a, cls.open = secured_cluster("4.4.0"), kafka.Cluster("4.4.0")
         cls.lenient = secured_cluster("4.4.0", {"allow.everyone.if.no.acl.found": "true"})
-        cls.start(cls.a, cls.open, cls.lenient)
+        cls.strict = secured_cluster("4.4.0", {"allow.everyone.if.no.acl.found": "false", "super.users": SUPER_USERS})
+        cls.start(cls.a, cls.open, cls.lenient, cls.strict)
         create(cls.a, acl("mirror", ALL, "*"), acl("mirror", READ, "*", GROUP))
         create(cls.a, acl("mirror", ALTER, "kafka-cluster", CLUSTER))
 
@@ -370,6 +394,13 @@ class Privacy(AccessTest):
                 self.assertIn("[open_copy]", self.command("status", self.a, destination, "salaries", exit_code=3))
                 self.once(self.a, destination, "salaries", "--accept", "open_copy")
                 self.assertEqual(end_offsets(destination, "salaries"), {0: 100})
+
+    def test_a_super_user_does_not_publish_a_topic_without_acls(self):
+        self.strict.create_topic("secrets")
+        write(self.strict, "secrets", 100)
+        self.assertEqual(AsUser(self.strict, "stranger").produce("secrets"), TOPIC_AUTHORIZATION_FAILED)
+        self.assertIn("open_copy", self.once(self.strict, self.lenient, "secrets", exit_code=1))
+        self.assertFalse(any(end_offsets(self.lenient, "secrets").values()))
 
     def test_a_new_copy_gets_its_acls_before_its_records(self):
         self.create("bonus-first")

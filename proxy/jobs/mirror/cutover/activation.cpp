@@ -100,7 +100,10 @@ class Activation {
     // Applications may write after a partial result, so it is stored: a repetition must not seal those partitions
     // again.
     if (work.cutover != work.record.cutover.offsets) {
-      auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = work.cutover; });
+      auto storing = claim_.update(topic, [&](TopicRecord& sealed) {
+        sealed.cutover.offsets = work.cutover;
+        note_foreign_records(topic, sealed);
+      });
       co_await storing;
     }
 
@@ -121,6 +124,16 @@ class Activation {
       for (const auto& log : work.content) restored.promoted_starts.push_back(log.start);
     });
     co_await storing;
+  }
+
+  // Only the seal can tell them from the applications' records, so a repeated failover goes by the topic's record.
+  void note_foreign_records(const std::string& topic, TopicRecord& record) const {
+    const auto is_found = [&](const Finding& one) {
+      return one.is(found::foreign_records) && one.subjects.contains(topic);
+    };
+    if (applications_ == Applications::running && std::ranges::any_of(report_.findings.all(), is_found) &&
+        !std::ranges::contains(record.failed_for, found::foreign_records.code))
+      record.failed_for.emplace_back(found::foreign_records.code);
   }
 
   // Returns what is still to happen. Applications can use the topic meanwhile.

@@ -159,10 +159,13 @@ class Failover final : public Operation {
     for (const auto& topic : facts_.topics) {
       const auto& record = topic.destination.record;
       if (!record || !record->is_promoted() || (!pending_.empty() && record->state != State::committed)) continue;
-      for (const auto* kind : passing_kinds)
-        if (std::ranges::count(record->failed_for, kind->code) > 0)
-          report_.warn(*kind, {}, "an earlier run of the failover has failed with this finding",
-                       std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
+      const auto recall = [&](const FindingType& type) {
+        if (std::ranges::contains(record->failed_for, type.code))
+          report_.warn(type, {}, "an earlier run of the failover has reported this finding",
+                       std::string("Follow the remedy that it has printed, and then add --accept ") + type.code);
+      };
+      for (const auto* kind : passing_kinds) recall(*kind);
+      recall(found::foreign_records);
     }
   }
 

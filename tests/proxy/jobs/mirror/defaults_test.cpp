@@ -103,11 +103,25 @@ TEST_CASE("a restricted topic is not copied to an open cluster, unless that is a
   CHECK(pair.b.log_end(orders) == pair.a.log_end(orders) - 1);
 }
 
+TEST_CASE("a topic without ACLs is not copied between two clusters that may both allow everyone") {
+  const memory::Options lenient{.has_authorizer = true, .allows_everyone = true};
+  Defaults pair(lenient, lenient);
+  for (auto* cluster : {&pair.a, &pair.b})
+    for (const auto& acl : kafka::Acls(cluster->acls()))
+      if (acl.resource == Acl::Resource::topic) cluster->remove_acl(acl);
+  pair.forth.config.acls = GENERATE(false, true);
+  CHECK(pair.dry_run(pair.forth).exit_code == 3);
+  CHECK(pair.copy_once(pair.forth) == 1);
+  CHECK((!pair.b.has_topic("orders") || pair.b.log_end(orders) == 0));
+  CHECK(pair.copy_once(accepting(pair.forth, "open_copy")) == 0);
+  CHECK(has_all_records(pair.a, pair.b, "orders"));
+}
+
 TEST_CASE("a copy gets its ACLs before its first record") {
   Defaults pair(secured, {.has_authorizer = true, .allows_everyone = true});
   for (const auto& acl : kafka::Acls(pair.b.acls()))
     if (acl.resource == Acl::Resource::topic) pair.b.remove_acl(acl);
-  pair.mirror = start_mirror(pair, pair.forth);
+  pair.mirror = start_mirror(pair, GENERATE(false, true) ? accepting(pair.forth, "open_copy") : pair.forth);
   for (int step = 0; step < 20'000 && (!pair.b.has_topic("orders") || pair.b.log_end(orders) == 0); ++step)
     pair.run_for(5ms);
   REQUIRE(pair.b.log_end(orders) > 0);
@@ -333,6 +347,8 @@ TEST_CASE_METHOD(Defaults, "a failover fails for a copy with another producer's 
   REQUIRE(copy_once(forth) == 0);
   fill(b, output, 1);
   CHECK_THAT(fail_over(1), mentions("output already has records that no mirror wrote"));
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("--accept foreign_records"));
+  expect(0, Verb::failover, accepting(forth, "foreign_records"));
 }
 
 TEST_CASE_METHOD(Defaults, "a source that is lost while one purged topic waits leaves no gap in the others") {

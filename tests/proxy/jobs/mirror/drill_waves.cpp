@@ -33,7 +33,10 @@ class Waves {
       const auto outcome = move(Verb::failover);
       // Ready says nothing about an excluded topic, which a wave may name all the same.
       const auto is_named = [&](const std::string& topic) { return has_words(outcome.error, topic); };
-      require(!is_ready || outcome.exit_code == 0 || std::ranges::any_of(drill_.path.config.exclude, is_named),
+      // Nor about a topic that has failed over already, with the other producer's record.
+      const bool repeats_failure = has_diverged_ && outcome.error.contains("--accept foreign_records");
+      require(!is_ready || outcome.exit_code == 0 || repeats_failure ||
+                  std::ranges::any_of(drill_.path.config.exclude, is_named),
               "a wave fails after Ready: " + outcome.text());
     }
     require_no_silent_skip();
@@ -75,6 +78,7 @@ class Waves {
         drill_.source.has_open_transaction(Drill::group))
       return;
     world_.run_for(15s);
+    has_diverged_ = true;
     drill_.write(drill_.standby, drill_.output);
     drill_.write(drill_.source, drill_.output);
     world_.run_for(20s);
@@ -127,7 +131,7 @@ class Waves {
 
   Drill& drill_;
   World& world_;
-  bool was_output_excluded_ = false;
+  bool was_output_excluded_ = false, has_diverged_ = false;
   std::int64_t rewind_ = INT64_MAX;  // the lowest offset that a failed command has printed for the group
 };
 
