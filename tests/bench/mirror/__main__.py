@@ -25,6 +25,7 @@ from tests.bench.mirror import (
     merge_load,
     partition_loads,
     record_loads,
+    release_loads,
     verify_load,
 )
 from tests.bench.mirror.cluster import VERSION, DistantCluster
@@ -58,6 +59,7 @@ LOADS = {
     "groups-many": group_loads.many_groups,
     "following": following_loads.read_again,
     "distant": record_loads.distant,
+    "last-release": release_loads.backlogs,
     "live": record_loads.live,
     "fairness": record_loads.fairness,
     "log-start": record_loads.log_start,
@@ -93,6 +95,7 @@ def _pattern(text: str) -> re.Pattern[str]:
 
 def _parse_arguments() -> argparse.Namespace:
     epilog = "The merge loads also measure the program of 0.10 if MIRRORPID_RELEASED_0_10 names it."
+    epilog += " The load last-release needs that program."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")

@@ -18,8 +18,11 @@ using codec::RecordBatchHeader;
 constexpr std::size_t small_compressed_batch = 16 << 10, small_batch = 64 << 10;
 // Recompression pays only when a partition lags, which this many batches in one response indicate.
 constexpr std::size_t lagging_batch_count = 32;
-// A partition with such slices has a backlog, so larger uncompressed batches are joined too.
-constexpr std::size_t bulk_slice_size = 512 << 10, small_bulk_batch = 256 << 10;
+// A partition with such slices has a backlog, so its joined batches may be larger.
+constexpr std::size_t bulk_slice_size = 512 << 10;
+// One with these has its broker to itself, and streams as fast as its five batches in flight allow. Only then is it
+// worth copying larger uncompressed batches to join them.
+constexpr std::size_t lone_slice_size = 4 << 20, small_lone_batch = 256 << 10;
 constexpr std::size_t null_record_size_max = 18;  // bytes
 // A longer hole gets batches of its own, which can be compressed whatever codec the topic's consumers support.
 constexpr std::int64_t inline_hole_max = 1000;
@@ -40,7 +43,7 @@ WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler f
       batch_size_max_(batch_size_max),
       filler_(filler),
       limit_(limit),
-      is_bulk_(filler == Filler::markers && slice.fetched.records.size() >= bulk_slice_size),
+      slice_size_(filler == Filler::markers ? slice.fetched.records.size() : 0),
       position_(slice.from),
       end_{-1, slice.from} {
   select_batches(slice);
@@ -84,7 +87,7 @@ std::optional<Write> WritePlan::next() {
 
 bool WritePlan::is_small(std::size_t index) const {
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
-  const auto plain_size = is_bulk_ ? small_bulk_batch : small_batch;
+  const auto plain_size = slice_size_ >= lone_slice_size ? small_lone_batch : small_batch;
   return batches_[index].size() < (head.compression() == Compression::none ? plain_size : small_compressed_batch);
 }
 
@@ -129,7 +132,8 @@ void WritePlan::next_record() {
 // The limit applies before compression, which can also add a little.
 std::size_t WritePlan::rewritten_size_max(Compression compression) const {
   constexpr std::size_t headers_size = 128;
-  const auto size = std::min<std::size_t>(compression == Compression::none && !is_bulk_ ? 128 << 10 : 1 << 20,
+  const bool is_bulk = slice_size_ >= bulk_slice_size;
+  const auto size = std::min<std::size_t>(compression == Compression::none && !is_bulk ? 128 << 10 : 1 << 20,
                                           batch_size_max_ / 4 * 3);
   return size - std::min(size, headers_size);
 }
@@ -183,6 +187,8 @@ Write WritePlan::rewrite_records() {
   const auto compression = header().compression();
   codec::BatchWriter writer(compression,
                             filler_ == Filler::markers ? std::nullopt : std::optional(seed_base_timestamp));
+  const auto rest = static_cast<std::size_t>(batches_.back().data() - batches_[index_].data()) + batches_.back().size();
+  writer.reserve(std::min(rest, rewritten_size_max(compression)));
   Write write{Write::Kind::records, position_, position_};
   do {
     write.source_epoch = header().partition_leader_epoch;

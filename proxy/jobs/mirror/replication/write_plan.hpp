@@ -47,7 +47,7 @@ class WritePlan {
   Filler filler_;
   std::int64_t limit_;
   std::vector<std::span<std::byte>> batches_;  // those with committed records
-  bool is_bulk_;
+  std::size_t slice_size_;                     // 0 while seeding
   std::int64_t position_;
   EpochMark end_;
   Obstacle obstacle_ = Obstacle::none;
