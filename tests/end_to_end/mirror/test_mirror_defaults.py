@@ -205,7 +205,7 @@ class Topics(DefaultsCase):
         self.assertIn("foreign_records", codes(self.call(1, f"failover {self.lost} foreign --yes")))
         self.call(0, f"failover {self.lost} foreign --yes --accept foreign_records")
 
-    def test_two_purged_topics_are_recorded_as_gaps_before_a_copy_is_emptied(self):
+    def test_two_purged_topics_are_recorded_as_gaps_before_their_copies_advance(self):
         stages, purged_to = ("stages-first", "stages-second"), 20_100
         for stage in stages:
             self.a.create_topic(stage, configs={"retention.ms": -1})
@@ -220,7 +220,8 @@ class Topics(DefaultsCase):
         with admin.transaction(self.a, "stages-second") as producer:
             write(self.a, "stages-second", 100, **producer)
             self.serve("stages", "stages-.*", groups=["stages"])
-            self.mirror.wait_for(lambda: self.b.start_offset("stages-first", 0) > 0, "the first copy to be emptied")
+            for stage in stages:
+                self.mirror.wait_for(lambda one=stage: self.b.end_offset(one, 0) >= purged_to, "the purged offsets")
             self.mirror.stop()
             self.find(self.call(1, f"failover {self.lost} 'stages-.*' --yes"), "overtaken", "stages-second")
 
