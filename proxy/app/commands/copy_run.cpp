@@ -70,7 +70,7 @@ class Display {
     const auto at = Clock::now();
     if (std::exchange(is_retired_, status.is_retired) != status.is_retired && is_retired_) {
       if (is_terminal_) log::show_below("");
-      log::info("all topics are promoted: nothing is left to copy, and this mirror can be stopped");
+      log::info("all topics are promoted or released: this mirror can be stopped, unless a release is to be discarded");
     }
     if (is_retired_) return;
     const auto now = std::chrono::system_clock::now();

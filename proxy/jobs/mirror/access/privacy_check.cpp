@@ -20,8 +20,11 @@ Async<> PrivacyCheck::require(SelectedTopic topic, kafka::Freshness freshness) {
     }
   }
   if (is_accepted) co_return;
-  if (const auto leak = accesses_.leak(topic.name, topic.destination_name))
-    throw FatalError(fmt::format("{}. {}", leak->cause, leak->remedy));
+  const auto leak = accesses_.leak(topic.name, topic.destination_name);
+  if (!leak) co_return;
+  const bool is_new = co_await is_empty(topic);
+  throw FatalError(fmt::format("{}{}. {}", leak->cause, is_new ? "" : ". What has been copied is still readable there",
+                               leak->remedy));
 }
 
 Async<kafka::Nothing> PrivacyCheck::read() {

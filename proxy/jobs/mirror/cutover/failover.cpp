@@ -154,18 +154,23 @@ class Failover final : public Operation {
     return codes;
   }
 
-  // A later wave does not fail for the topics of an earlier one.
+  // A later wave does not fail for the topics of an earlier one, but a run that finishes another does.
   void recall_failures() {
+    const auto is_unfinished = [](const assessment::TopicFacts& topic) {
+      return topic.destination.record && topic.destination.record->state == State::committed;
+    };
+    if (!pending_.empty() && std::ranges::none_of(facts_.topics, is_unfinished)) return;
     for (const auto& topic : facts_.topics) {
       const auto& record = topic.destination.record;
-      if (!record || !record->is_promoted() || (!pending_.empty() && record->state != State::committed)) continue;
-      const auto recall = [&](const FindingType& type) {
-        if (std::ranges::contains(record->failed_for, type.code))
-          report_.warn(type, {}, "an earlier run of the failover has reported this finding",
-                       std::string("Follow the remedy that it has printed, and then add --accept ") + type.code);
-      };
-      for (const auto* kind : passing_kinds) recall(*kind);
-      recall(found::foreign_records);
+      if (!record || !record->is_promoted()) continue;
+      for (const auto* kind : passing_kinds)
+        if (std::ranges::contains(record->failed_for, kind->code))
+          report_.warn(*kind, {}, "an earlier run of the failover has reported this finding",
+                       std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
+      if (std::ranges::contains(record->failed_for, found::foreign_records.code))
+        report_.warn(found::foreign_records, {topic.topic.destination_name},
+                     "had records that no mirror wrote when it failed over",
+                     "To use it as it is, add --accept foreign_records");
     }
   }
 
@@ -175,6 +180,7 @@ class Failover final : public Operation {
     if (!released || !released->is_released) co_return;
     auto live = released;
     live->is_released = false;
+    live->failed_for.append_range(passing_failures());
     const auto stored = co_await records_.replace(topic.destination_name, released, live);
     if (stored != TopicRecords::Stored::yes)
       throw FatalError("the record of topic " + topic.destination_name + " cannot be changed");

@@ -132,7 +132,10 @@ Async<> Preparation::prepare_claim() {
   if (planned_.empty())
     for (const auto* topics : {&moving_, &committed_})
       for (const auto& topic : *topics) planned_.insert(topic.name);
-  if (options_.prepares) co_await stand_in_->start_if_needed(moving_);
+  if (options_.prepares) {
+    co_await read_records(records());  // for the options of the last mirror
+    co_await stand_in_->start_if_needed(moving_);
+  }
   const auto earlier = moving_;
   co_await survey();
   co_await read_records(records());

@@ -1,4 +1,5 @@
 // With its defaults, a standby is complete and private, or `status`, `promote` and `failover` fail.
+#include "proxy/jobs/mirror/access/exposure.hpp"
 #include "tests/proxy/jobs/mirror/pipeline.hpp"
 #include "tests/proxy/jobs/world/pair.hpp"
 
@@ -115,6 +116,34 @@ TEST_CASE("a topic without ACLs is not copied between two clusters that may both
   CHECK((!pair.b.has_topic("orders") || pair.b.log_end(orders) == 0));
   CHECK(pair.copy_once(accepting(pair.forth, "open_copy")) == 0);
   CHECK(has_all_records(pair.a, pair.b, "orders"));
+}
+
+TEST_CASE("a promotion without a running mirror goes by the last mirror's acceptance") {
+  Defaults pair(secured, {});
+  pair.forth.config.acls = false;
+  REQUIRE(pair.copy_once(accepting(pair.forth, "open_copy")) == 0);
+  pair.fill(pair.a, orders, 1);
+  pair.expect(0, Verb::promote, pair.forth);
+}
+
+TEST_CASE("a DENY for one principal does not make a copy private") {
+  const auto everybody = allow("User:*", Operation::read, "orders"),
+             owner = allow("User:shop", Operation::read, "orders");
+  const auto deny = [](const char* principal) {
+    auto acl = allow(principal, Operation::all, "orders");
+    acl.permission = Acl::Permission::deny;
+    return acl;
+  };
+  const auto leaks = [](kafka::Acls source, kafka::Acls copy) {
+    const auto restricted = proxy::Exposure::restricted;
+    const proxy::ReadAccesses both{{std::move(source), restricted}, {std::move(copy), restricted}};
+    return both.leak("orders", "orders").has_value();
+  };
+  CHECK(leaks({owner}, {everybody, deny("User:guest")}));
+  CHECK(leaks({owner, deny("User:guest")}, {everybody, deny("User:guest")}));
+  CHECK(leaks({everybody, deny("User:intern")}, {everybody, deny("User:guest")}));
+  CHECK_FALSE(leaks({everybody, deny("User:guest")}, {everybody, deny("User:guest")}));
+  CHECK_FALSE(leaks({owner}, {everybody, deny("User:*")}));
 }
 
 TEST_CASE("a copy gets its ACLs before its first record") {
@@ -349,6 +378,32 @@ TEST_CASE_METHOD(Defaults, "a failover fails for a copy with another producer's 
   CHECK_THAT(fail_over(1), mentions("output already has records that no mirror wrote"));
   CHECK_THAT(expect(1, Verb::failover, forth), mentions("--accept foreign_records"));
   expect(0, Verb::failover, accepting(forth, "foreign_records"));
+}
+
+TEST_CASE_METHOD(Defaults, "the run that finishes a failover fails for the topics that the first run has finished") {
+  b.create_topic("late", 1, 3, {{"min.insync.replicas", "3"}});
+  a.create_topic("late", 1, 1, {{"min.insync.replicas", "3"}});
+  REQUIRE(copy_once(forth) == 0);
+  fill(b, output, 1);
+  const auto nodes = b.nodes();
+  const auto is_spare = [&](std::int32_t node) { return node != b.leader(output) && node != b.leader(orders); };
+  const auto spare = *std::ranges::find_if(nodes, is_spare);
+  b.stop_broker(spare);
+  CHECK_THAT(fail_over(1), mentions("Repeat the command"));
+  b.start_broker(spare);
+  run_for(1min);
+  REQUIRE(record(b, "output").value().state == proxy::TopicRecord::State::promoted);
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("--accept foreign_records"));
+}
+
+TEST_CASE_METHOD(Defaults, "a repeated failover of released topics fails for a group that was ahead") {
+  REQUIRE(copy_once(forth) == 0);
+  expect(0, Verb::release, forth);
+  b.commit("billing", orders, 10);
+  a.stop();
+  const auto taking = accepting(forth, "released");
+  CHECK_THAT(expect(1, Verb::failover, taking), mentions(" orders,0,4 "));
+  CHECK_THAT(expect(1, Verb::failover, taking), mentions("--accept group_ahead"));
 }
 
 TEST_CASE_METHOD(Defaults, "a source that is lost while one purged topic waits leaves no gap in the others") {
