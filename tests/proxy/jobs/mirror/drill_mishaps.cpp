@@ -252,6 +252,7 @@ void lose_source_during_hold(Drill& drill) {
   const auto second = world.one_in(2) ? start_mirror(world, drill.path) : nullptr;
   drill.await_copy();
   bool has_foreign_output = false;  // it takes the offset of a record, which then seems to have arrived
+  bool has_moved_input = false;     // a wave's final offsets wait for other topics only briefly, and say so
   for (int step = 0; step < 4; ++step) {
     switch (world.draw(6)) {
       case 0: {
@@ -269,9 +270,11 @@ void lose_source_during_hold(Drill& drill) {
         break;
       case 3: drill.mirror = world.one_in(2) ? start_mirror(world, drill.path) : nullptr; break;
       default: {
-        const auto path = world.one_in(2) ? drill.path_of(drill.input.topic) : drill.path;
+        const bool is_wave = world.one_in(2);
+        const auto path = is_wave ? drill.path_of(drill.input.topic) : drill.path;
         auto promotion = start_command(world, Verb::prepare, path);
         world.run_for(world.clock.between(0s, 40s));
+        has_moved_input = has_moved_input || (is_wave && drill.skips_input());
         promotion.reset();
         require(world.run(Verb::cancel, path).exit_code == 0, "a promotion cannot be cancelled");
         world.run_for(3s);
@@ -284,7 +287,7 @@ void lose_source_during_hold(Drill& drill) {
   }
   const auto outcome = drill.lose_source_and_fail_over(drill.path);
   if (!drill.skips_input()) return;
-  require(drill.path.config.offset_hold < config::unbounded_hold || has_foreign_output,
+  require(drill.path.config.offset_hold < config::unbounded_hold || has_foreign_output || has_moved_input,
           "an offset has overtaken its output with the default hold");
   ++world.counts["failovers that name an overtaken topic"];
   const auto names_output = [&](const proxy::Finding& one) {
