@@ -6,14 +6,14 @@ namespace codec {
 
 namespace list_offsets {  // 2
 inline constexpr Field partition[] = {
-    {"PartitionIndex", Type::int32},
+    {"PartitionIndex", Type::int32, {}, Role::partition},
     {"ErrorCode", Type::int16},
     {"Timestamp", Type::int64},
-    {"Offset", Type::int64},
+    {"Offset", Type::int64, {}, Role::high_watermark},
     {"LeaderEpoch", Type::int32, since(4), Role::leader_epoch},
 };
 inline constexpr Field topic[] = {
-    {"Name", Type::string},
+    {"Name", Type::string, {}, Role::topic_name},
     {"Partitions", Type::structs, {}, Role::none, partition},
 };
 inline constexpr Field response_fields[] = {

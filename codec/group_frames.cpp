@@ -200,7 +200,7 @@ std::vector<std::byte> HeartbeatResponse::accepted(const Acceptance& acceptance)
     empty.array(0).array(0).array(0);
   else
     empty.integer(std::int8_t{1}).array(0).no_tags();
-  if (acceptance.revokes) splices.push_back({assignment_, assignment_end_ - assignment_, empty.data()});
+  splices.push_back({assignment_, assignment_end_ - assignment_, empty.data()});
   if (const auto epoch = acceptance.endpoint_epoch; endpoint_epoch_)
     splices.push_back({*endpoint_epoch_, sizeof epoch, Writer(true).integer(epoch).data()});
   return apply_splices(frame_, splices);

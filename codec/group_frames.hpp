@@ -47,12 +47,11 @@ HeartbeatRequest read_heartbeat_request(std::span<std::byte> request);
 // A malformed request stays as it is.
 void set_member_epoch(std::span<std::byte> request, std::int32_t epoch);
 
-// What a response to a heartbeat says if it has no error.
+// What a response to a heartbeat says beside an empty assignment, if it has no error.
 struct Acceptance {
   std::string_view member_id;
   std::int32_t member_epoch, heartbeat_interval_ms;
   std::int32_t endpoint_epoch;  // of the streams protocol
-  bool revokes;                 // it has an empty assignment, and otherwise none
 };
 
 // A response, and where its fields are.

@@ -88,7 +88,7 @@ inline constexpr Field aborted_transaction[] = {
 inline constexpr Field partition[] = {
     {"PartitionIndex", Type::int32, {}, Role::partition},
     {"ErrorCode", Type::int16, {}, Role::error_code},
-    {"HighWatermark", Type::int64},
+    {"HighWatermark", Type::int64, {}, Role::high_watermark},
     {"LastStableOffset", Type::int64, since(4)},
     {"LogStartOffset", Type::int64, since(5)},
     {"AbortedTransactions", Type::structs, since(4), Role::none, aborted_transaction},

@@ -93,6 +93,15 @@ RequestSender peek_sender(std::span<std::byte> bytes) {
   return read_sender(in, head.api_key, head.api_version);
 }
 
+std::string_view peek_software(std::span<std::byte> bytes) {
+  const auto head = load<RequestHead>(bytes);
+  if (head.api_key != api("ApiVersions") || head.api_version < 3) return {};
+  auto in = cursor_behind_head(bytes);
+  read_string(in, false);
+  skip_tags(in, true);
+  return read_string(in, true);
+}
+
 // PLAIN sends "authzid NUL user NUL password", and SCRAM begins with "n,authzid,n=user,r=nonce".
 std::string peek_user(std::span<std::byte> bytes, std::string_view mechanism) {
   const bool is_flexible = load<RequestHead>(bytes).api_version >= 2;

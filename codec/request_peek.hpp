@@ -29,6 +29,9 @@ RequestSender read_sender(Cursor& in, std::int16_t api_key, std::int16_t version
 // before the name does.
 std::string peek_user(std::span<std::byte> bytes, std::string_view mechanism);
 
+// The ClientSoftwareName of an ApiVersions request. Empty for any other request, or if the bytes end before it does.
+std::string_view peek_software(std::span<std::byte> bytes);
+
 // A null string has a null data().
 std::string_view read_string(Cursor& in, bool is_flexible);
 void skip_tags(Cursor& in, bool is_flexible);

@@ -67,6 +67,7 @@ enum class Role : std::uint8_t {
   leader_epoch,          // of records, offsets or a leader
   current_leader_epoch,  // in a request: the one that the client expects of the leader
   end_offset,            // of a leader epoch
+  high_watermark,        // of a Fetch response, or the offset of a ListOffsets response, which is at most that
   cluster_id,
   heartbeat_interval,
   features_epoch,

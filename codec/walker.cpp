@@ -109,22 +109,46 @@ inline void Walker::skip_fixed_fields(Cursor& in, Level& level) {
   }
 }
 
-[[gnu::flatten]] Walker::Records Walker::next_records(std::span<std::byte> window) {
-  if (depth_ == 0 || skip_left_ > 0) return {};
+inline Walker::Level* Walker::behind_records() {
+  if (depth_ == 0 || skip_left_ > 0) return nullptr;
   Level& level = levels_[depth_ - 1];
-  const auto fields = level.fields;
-  const bool is_partition = fields.size() == 2 && fields[0].role == Role::partition && fields[1].role == Role::records;
-  if (!is_partition || level.next_field != 2 || level.in_tags || level.elements_left < 2) return {};
+  const bool is_behind = level.next_field > 0 && level.fields[level.next_field - 1].role == Role::records;
+  return is_behind && !level.in_tags && level.elements_left >= 2 ? &level : nullptr;
+}
 
-  Cursor in(window);
-  if (level.has_tags && in.integer<std::uint8_t>() != 0) return {};
-  const auto partition = in.integer<std::int32_t>();
+inline Walker::Records Walker::take_records(Cursor& in, Level& level, Records records) {
   const auto length = read_length(in, Type::records);
   // Where the message ends with them next() says whether it may.
   if (!in.good() || length.is_null || in.position() + length.size >= left_) return {};
   --level.elements_left;
   left_ -= in.position() + length.size;
-  return {in.position(), partition, length.size};
+  records.consumed = in.position();
+  records.size = length.size;
+  return records;
+}
+
+[[gnu::flatten]] Walker::Records Walker::next_records(std::span<std::byte> window) {
+  auto* level = behind_records();
+  if (level == nullptr || level->fields.size() != 2 || level->fields[0].role != Role::partition) return {};
+  Cursor in(window);
+  if (level->has_tags && in.integer<std::uint8_t>() != 0) return {};
+  return take_records(in, *level, {.partition = in.integer<std::int32_t>()});
+}
+
+[[gnu::flatten]] Walker::Records Walker::next_fetched(std::span<std::byte> window) {
+  constexpr Version log_start_since = 5, read_replica_since = 11;
+  auto* level = behind_records();
+  if (level == nullptr || level->fields.size() < 3 || level->fields[2].role != Role::high_watermark ||
+      version_ < log_start_since)
+    return {};
+  Cursor in(window);
+  if (level->has_tags && in.integer<std::uint8_t>() != 0) return {};
+  const auto partition = in.integer<std::int32_t>();
+  if (in.integer<std::int16_t>() != 0) return {};
+  const auto offsets = in.take(3 * sizeof(std::int64_t));  // with the last stable offset and the log start
+  if (read_length(in, Type::structs).size > 0 || !in.good()) return {};
+  if (version_ >= read_replica_since) in.take(sizeof(std::int32_t));
+  return take_records(in, *level, {.partition = partition, .high_watermark = offsets.first(sizeof(std::int64_t))});
 }
 
 bool Walker::has_fields_left() const {

@@ -51,15 +51,18 @@ class Walker {
 
   Step next(Cursor& in);
 
-  // The records of one partition of a Produce request.
+  // The records of one partition of a Produce request or a Fetch response.
   struct Records {
     std::size_t consumed = 0;  // bytes of the window that stand before them
     std::int32_t partition = 0;
     std::uint32_t size = 0;
+    std::span<std::byte> high_watermark = {};  // of a Fetch response
   };
   // Behind such records: those of the next partition, for which next() would need four steps. That is most of the work
   // where batches are small. Nothing is consumed: the window ends too early, or something else follows.
   Records next_records(std::span<std::byte> window);
+  // The same in a Fetch response, if the next partition has neither an error nor aborted transactions.
+  Records next_fetched(std::span<std::byte> window);
 
   // Bytes of the message not consumed yet, those given to the caller not counted.
   std::uint64_t left() const { return left_; }
@@ -85,6 +88,9 @@ class Walker {
   static constexpr std::size_t depth_max = 8;
 
   bool has_fields_left() const;
+  // Null unless the last step was the records of an array's element that has a successor.
+  Level* behind_records();
+  Records take_records(Cursor& in, Level& level, Records records);
   Role role_of(const Field& field) const { return roles_.contain(field.role) ? field.role : Role::none; }
   void enter(const Field& field, std::uint32_t elements, bool has_tags);
   void skip_fixed_fields(Cursor& in, Level& level);
