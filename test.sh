@@ -135,7 +135,7 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,shared_port,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/mirror/test_{mirror_defaults,mirror_healthy,topic_list}.py
-  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,positions,streams}.py)
+  tests/end_to_end/switch/test_switch_{estate,failover,fleets,gaps,groups,java_defaults,logins,order,positions,streams}.py)
 # Their clients write at a fixed rate. Beside other modules, they build a backlog, and outlast the clients' timeouts.
 exclusive_modules=(tests/end_to_end/merge/test_merge_kills.py tests/end_to_end/mirror/test_copying_faults.py
   tests/end_to_end/switch/test_switch_{fleets,kills,logins,order,secured}.py)
@@ -240,7 +240,8 @@ kafka_part_of() {
     mirror/test_cutover* | mirror/test_pipeline_failover.py | mirror/test_lineage.py) echo cutover ;;
     mirror/*) echo mirror ;;
     switch/*_kills.py) echo switch-kills ;;
-    switch/*_clients.py | switch/*_fleets.py | switch/*_groups.py | switch/*_order.py | switch/*_streams.py)
+    switch/*_clients.py | switch/*_fleets.py | switch/*_groups.py | switch/*_order.py | switch/*_streams.py | \
+      switch/*_java_defaults.py)
       echo switch-clients ;;
     switch/*) echo switch ;;
     *) echo guides ;;

@@ -62,10 +62,11 @@ def main():
     print("| load | speed / last release | rounds | KB of memory for it | last release |\n|---|---|---|---|---|")
     for shape in _shapes():
         _compare("", shape, lambda bench, shape: bench.mirrorpid(bench.sink(shape.answer)))
-    with contextlib.ExitStack() as stack:
-        start = functools.partial(_start_switched, throughput.switch_once(stack))
-        for shape in throughput.shapes()[:3]:
-            _compare("after a switch: ", shape, start)
+    for title, prepare in (("before a switch: ", throughput.unswitched), ("after a switch: ", throughput.switch_once)):
+        with contextlib.ExitStack() as stack:
+            start = functools.partial(_start_switched, prepare(stack))
+            for shape in throughput.shapes():
+                _compare(title, shape, start)
 
 
 if __name__ == "__main__":

@@ -51,7 +51,7 @@ def acknowledged(name, partitions, size, in_flight=1, producer_id=5):
 
 def fetched(partitions, size):
     one = records(size)
-    data = [{"partition_index": index, "records": one} for index in range(partitions)]
+    data = [{"partition_index": index, "high_watermark": 1, "records": one} for index in range(partitions)]
     return kafka_wire.response_frame("Fetch", 12, 0, {"responses": [{"topic": "orders", "partitions": data}]})
 
 

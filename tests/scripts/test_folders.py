@@ -114,7 +114,7 @@ class Rooms(unittest.TestCase):
     def test_the_switch_steers_sessions_only_through_the_gate_and_the_client_view_and_sees_only_their_usage(self):
         used = {included for _, included in includes("proxy/jobs/switching")
                 if included.startswith("proxy/relay/")}
-        allowed = ("gate", "client_view", "client_usage", "client_report")
+        allowed = ("gate", "client_view", "client_usage", "client_report", "offset_bounds")
         self.assertEqual({f"proxy/relay/filters/switch/{name}.hpp" for name in allowed}, used)
 
     def test_the_three_jobs_reach_kafka_only_through_the_client(self):

@@ -172,17 +172,24 @@ StreamStatus MessageWalk::blank_tail(Bytes& rest) {
   return StreamStatus::none;
 }
 
-// A records field, and those of the partitions that follow it in a Produce request.
+// A records field, and those of the partitions that follow it.
 StreamStatus MessageWalk::read_records(Bytes& rest) {
   for (;;) {
     if (!pass(rest)) return StreamStatus::more;
     if (records_left_ == 0) {
-      const auto next = direction_ == Direction::request ? walker_.next_records(rest) : codec::Walker::Records();
+      const auto next = direction_ == Direction::request ? walker_.next_records(rest) : walker_.next_fetched(rest);
       if (next.consumed == 0) break;
       place_.key.partition = next.partition;
       place_.batch_index = 0;
-      records_left_ = next.size;
+      if (!next.high_watermark.empty() && !visit({StepKind::field, codec::Role::high_watermark, next.high_watermark}))
+        return StreamStatus::fault;
       rest = rest.subspan(next.consumed);
+      if (direction_ == Direction::response && visitors_.of_batches().empty()) {
+        pass_left_ = next.size;
+        fetch_ahead(rest, next.consumed + next.size);
+        continue;
+      }
+      records_left_ = next.size;
     }
     if (const auto status = read_entry(rest); status != StreamStatus::none) return status;
     records_left_ -= pass_left_;

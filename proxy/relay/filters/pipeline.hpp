@@ -16,7 +16,7 @@ class Pipeline {
     Translators(const StreamSetup& setup, const ClientView& view, ClientUsage& usage)
         : connection(usage),
           requests(setup, view, usage, connection),
-          responses(view, usage, requests),
+          responses(setup, view, usage, connection, requests),
           groups(setup, view.translation->term() != mapping::Term{}, connection) {}
 
     ConnectionUsage connection;
@@ -45,7 +45,10 @@ class Pipeline {
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
 
-  // For a listener with `identify`.
+  // For a listener with `identify`, whose streams see no request before the login.
+  void note_api_versions(std::span<std::byte> request) {
+    if (translators_) translators_->connection.note_software(request);
+  }
   void name_user(const std::string& user) {
     if (translators_) translators_->connection.name_user(user);
   }

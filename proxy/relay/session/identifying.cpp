@@ -45,6 +45,7 @@ asio::awaitable<bool> Session::greet(identity::Greeting& greeting) {
   while (!is_over()) {
     const auto window = from_client_.bytes();
     const auto step = greeting.take(window);
+    if (step.kind == Kind::versions) pipeline_.note_api_versions(window);
     from_client_.keep(window, step.consumed);
     bool goes_on = true;
     switch (step.kind) {

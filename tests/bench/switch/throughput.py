@@ -35,7 +35,7 @@ def shapes() -> list[measure.Shape]:
         return kafka_wire.request_frame("Produce", 9, 1, body, "bench")
 
     fetch = kafka_wire.request_frame("Fetch", 12, 1, {}, "bench")
-    many = [{"partition_index": 0, "records": batch(1000) * 1000}]
+    many = [{"partition_index": 0, "high_watermark": 1000, "records": batch(1000) * 1000}]
     one_partition = kafka_wire.response_frame("Fetch", 12, 0, {"responses": [{"topic": "orders", "partitions": many}]})
     return [
         measure.Shape("Produce, 1 batch of 100 KB", "push", produce(1, 100_000)),
@@ -44,6 +44,14 @@ def shapes() -> list[measure.Shape]:
         measure.Shape("Fetch, 1,000 batches of 1 KB in one partition", "ask", fetch, one_partition),
         measure.Shape("Fetch, 1,000 partitions of 1 KB", "ask", fetch, measure.fetched(1000, 1000)),
     ]
+
+
+def unswitched(stack: contextlib.ExitStack) -> SwitchCluster:
+    a, b = start_pair(stack)
+    with contextlib.closing(Deployment(a, b, instances=1)) as deployment:
+        deployment.start()
+    b.kill(1)
+    return a
 
 
 def switch_once(stack: contextlib.ExitStack) -> SwitchCluster:

@@ -8,12 +8,14 @@ import re
 import threading
 
 _PRODUCE = b"\0\0"  # the API key, behind the size of a request
+_HEARTBEATS = (b"\0\x0c", b"\0\x44")  # the API keys of both group protocols
 _MEMBER = re.compile(rb"member-(\d)")  # in a client id
 
 
 @dataclasses.dataclass
 class _Link:
     is_mute: bool = False
+    has_heartbeats: bool = False
 
 
 class Balancer:
@@ -22,6 +24,7 @@ class Balancer:
     def __init__(self, routes):
         self.lost_bytes = 0
         self.delays = {}  # by port, the seconds for which a new connection waits
+        self.coordinator_delay = 0  # the seconds after which a member learns that its coordinator's connection has closed
         self._victims = self._shift = None
         self._turn = itertools.count()
         self._loop = asyncio.new_event_loop()
@@ -79,12 +82,15 @@ class Balancer:
                 _, pending = await asyncio.wait(map(asyncio.create_task, tasks), return_when=asyncio.FIRST_COMPLETED)
                 for task in pending:
                     task.cancel()
+            if link.has_heartbeats:
+                await asyncio.sleep(self.coordinator_delay)
 
     async def _requests(self, link, reader, writer):
         with contextlib.suppress(OSError):
             while data := await reader.read(1 << 20):
                 if self._victims and data[4:6] == _PRODUCE and self._victims in data[:100]:
                     link.is_mute = True
+                link.has_heartbeats |= data[4:6] in _HEARTBEATS
                 writer.write(data)
                 await writer.drain()
 

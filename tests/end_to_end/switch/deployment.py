@@ -204,7 +204,7 @@ class Deployment:
                 break
         return command
 
-    def switch(self, cluster, *options, victims=None):
+    def switch(self, cluster, *options, victims=None, exit_codes=()):
         """`victims`: clients with this in their id lose their Produce responses from `settle` on."""
         command = self.begin_switch(cluster, *options)
         if victims:
@@ -212,7 +212,7 @@ class Deployment:
             self.balancer.lose_responses(victims)
             self.wait(lambda: '"hold"' in command.log() or command.exit_code is not None, "the switch to hold")
             self.balancer.lose_responses(None)
-        result = self.result(command)
+        result = self.result(command, *exit_codes)
         self.wait(lambda: self.state().get("active_cluster") == cluster.cluster_id, "the instances to follow")
         return result
 

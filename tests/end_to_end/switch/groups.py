@@ -53,11 +53,11 @@ class Groups(contextlib.ExitStack):
         self._programs = {}
         self._started = None
 
-    def start(self, cluster):
+    def start(self, cluster, backlog=_BACKLOG):
         for load in LOADS:
             cluster.create_topic(load, _PARTITIONS)
         admin.committed(cluster, "none", "none")  # loads the coordinator
-        self._launch(client.librdkafka("feeder"), _PARTITIONS, _BACKLOG).wait_for("written")
+        self._launch(client.librdkafka("feeder"), _PARTITIONS, backlog).wait_for("written")
         for library, program in LIBRARIES.items():
             if own := [name for name in self.names if name.startswith(library)]:
                 self._programs |= dict.fromkeys(own, self._launch(program(), self._session_ms, *own))

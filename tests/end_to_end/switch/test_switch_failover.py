@@ -20,8 +20,8 @@ class Failover(SwitchCase):
             self.a.write(topic, b"first")
         self.deployment = self.deploy(self.a, self.b)
 
-    def fail_over(self, cluster, exit_code):
-        words = (*self.deployment.aimed_at(cluster), "--failover", "--accept-data-loss", "--yes")
+    def fail_over(self, cluster, exit_code, *options):
+        words = (*self.deployment.aimed_at(cluster), "--failover", "--accept-data-loss", "--yes", *options)
         return self.deployment.run(*words, exit_codes=(exit_code,))
 
     def status(self):
@@ -81,7 +81,8 @@ class Failover(SwitchCase):
         self.a.kill(1)
         self.b.stop(2)
 
-        incomplete = self.fail_over(self.b, 3)
+        # Whether its consumers have passed the copy's end cannot be seen without the partition's leader.
+        incomplete = self.fail_over(self.b, 3, "--accept", "stop_consumers")
         self.assertEqual(incomplete["result"], "incomplete")
         self.assertIn("spread", str(findings(incomplete, "unfinished")))
         self.expect_writes_at(self.b, "orders")

@@ -11,8 +11,8 @@ from tests.end_to_end.switch import applications, client, fleets
 from tests.end_to_end.switch.applications import committed_records, now
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster, SwitchCluster
-from tests.end_to_end.switch.deployment import findings
 from tests.end_to_end.versions import long_only
+from tests.support.findings import codes_of, problems_in
 
 SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
 
@@ -131,10 +131,10 @@ class Fleets(SwitchCase):
             fleet.tell("churn")
         active, standby = self.a, self.b
         for number in range(SWITCHES):
-            report = self.deployment.switch(standby)
+            report = self.deployment.switch(standby, exit_codes=(0, 3))
             # A member that stops while it has no connection sends no LeaveGroup, and counts as late.
             with self.subTest(switch=number + 1):
-                self.assertEqual(findings(report, "not_handed_over") + findings(report, "not_rejoined"), [])
+                self.assertLessEqual(set(codes_of(problems_in(report))), {"member_late"})
             active, standby = standby, active
             for fleet in self.fleets:
                 fleet.wait_for_progress()

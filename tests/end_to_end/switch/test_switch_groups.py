@@ -103,7 +103,7 @@ class Handover(SwitchCase):
         self.start_groups([*late, *punctual], DEFAULT_SESSION_MS)
         self.deployment.wait_until_switchable(self.b)
         with self.groups.stalled(late[0]), self.groups.stalled(late[1]):
-            report = self.deployment.switch(self.b, *SETTLE)
+            report = self.deployment.switch(self.b, *SETTLE, exit_codes=(3,))
         subjects = sorted(subject for one in findings(report, "member_late") for subject in one["subjects"])
         self.assertEqual(len(subjects), len(late), report)
         for subject, group in zip(subjects, late, strict=True):
@@ -124,7 +124,7 @@ class Handover(SwitchCase):
                 self.deployment.wait_for_phase("open")
                 self.groups.wait_for_all_members("read", now() + 20_000, punctual)
                 self.assertEqual(self.deployment.state()["phase"], "open")
-        report = self.deployment.result(command)
+        report = self.deployment.result(command, 3)
         self.assert_handover(self.deployment, report, len(punctual) + 1, [impatient])
         self.groups.wait_for_progress()
         self.assert_spared([slow, *punctual])

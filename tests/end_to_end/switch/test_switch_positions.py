@@ -1,4 +1,4 @@
-"""aiokafka keeps its position when it reconnects, so it needs the steps that a failover prints."""
+"""aiokafka keeps its position when it reconnects, so it needs the printed steps if a failover lacks an instance."""
 
 import contextlib
 import re
@@ -73,7 +73,7 @@ class Aiokafka(SwitchCase):
         for group in groups:
             self.assertEqual(self.read_by(group), values, group)
 
-    def test_the_printed_steps_of_a_failover_skip_no_record_of_the_new_cluster(self):
+    def test_the_printed_steps_of_a_failover_without_an_instance_skip_no_record_of_the_new_cluster(self):
         running = (*STOPPED, *FORGOTTEN)
         self.start(*running, SLOW)
         self.wait_until_read(write(self.a, "early", 10), SLOW)
@@ -87,14 +87,17 @@ class Aiokafka(SwitchCase):
         transaction = admin.transaction(self.a, TOPIC)  # it never ends, so the standby lags by its records
         self.wait_until_read(write(self.a, "lost", 30, **transaction.__enter__()), *running)
         self.a.kill(1)
+        self.deployment.instances[0].kill()
+        self.deployment.start()
 
         failover = (*self.deployment.aimed_at(self.b), "--failover", "--accept-data-loss")
-        self.assertEqual(len(findings(self.deployment.run(*failover, "--dry-run"), "stop_consumers")), 1)
+        refusal = self.deployment.run(*failover, "--yes", exit_codes=(3,))
+        self.assertEqual((refusal["result"], len(findings(refusal, "stop_consumers"))), ("refused", 1))
         for group in STOPPED:
             self.readers[group][0].close()
         for group in FORGOTTEN:  # producers reach the new cluster first
             self.readers[group][0].send_signal(signal.SIGSTOP)
-        report = self.deployment.run(*failover, "--yes")
+        report = self.deployment.run(*failover, "--yes", "--accept", "stop_consumers")
         write(self.b, "new", 60, timestamp=1000)  # a rewind to a time would miss them
         for group in FORGOTTEN:
             self.readers[group][0].send_signal(signal.SIGCONT)

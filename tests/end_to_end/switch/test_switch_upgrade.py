@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.end_to_end import released
+from tests.end_to_end import admin, released, source_topics
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
@@ -23,15 +23,35 @@ class Upgrade(SwitchCase):
         running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
         deployment.program = new
         running.restart_proxy(0)
-        for program, target in ((old, b), (new, a)):
+        deployment.wait_for_refusal(b, "old_release", "0.10")
+        deployment.wait_for_refusal(b, "stop_consumers", "0.10", "--failover")
+        for program, target, options in ((old, b, ()), (new, a, ("--accept", "old_release"))):
             deployment.program = program
-            deployment.switch(target, "--replicas", "2", *SETTLE)
+            deployment.switch(target, "--replicas", "2", *SETTLE, *options)
             running.wait_for_progress()
             deployment.reverse()
         deployment.program = old
         running.restart_proxy(0)
         self.assertEqual(deployment.state()["term"], 2)
         running.finish_and_check(self, a)
+
+    def test_a_failover_needs_no_consumer_to_stop_once_the_last_instance_is_upgraded(self):
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0"))
+        a.create_topic("orders")
+        deployment = Deployment(a, b)
+        self.addCleanup(deployment.close)
+        deployment.program = released.program()
+        deployment.start()
+        deployment.wait_until_switchable(b)
+        producer = admin.transaction(a, "orders").__enter__()  # it never ends, so the standby lags by its records
+        source_topics.produce(a, "orders", source_topics.records(30), **producer)
+        deployment.program = mirrorpid.program()
+        deployment.restart()
+        failover = (*deployment.aimed_at(b), "--failover", "--accept-data-loss")
+        deployment.wait(lambda: "30 markers" in str(deployment.run(*failover, "--dry-run")["plan"]), "the bounds")
+        a.kill(1)
+        deployment.run(*failover, "--yes")
+        self.assertEqual(b.end_offset("orders", 0), 30)
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ class Responder {
     switch (request_.key) {
       case ApiKey::api_versions: api_versions(); co_return out_.frame();
       case ApiKey::produce: produce(); break;
+      case ApiKey::fetch: fetch(); break;
       case ApiKey::metadata: metadata(); break;
       case ApiKey::find_coordinator: find_coordinator(); break;
       case ApiKey::init_producer_id: init_producer_id(); break;
@@ -126,19 +127,39 @@ class Responder {
     if (end.raises_epoch) out_.integer(next.producer_id).integer(next.epoch);
   }
 
+  // Writes the topic as the request has it, and returns its name.
+  std::string repeat_topic(const codec::MessageValue& topic, std::string_view name_field) {
+    std::string name(topic[name_field].text());
+    if (!name.empty()) {
+      out_.string(name);
+      return name;
+    }
+    const auto id = topic_id_in(topic);
+    for (const auto& entry : handler_.cluster().topics)
+      if (entry.second.id == id) name = entry.first;
+    out_.raw(id.bytes);
+    return name;
+  }
+
+  void fetch() {
+    constexpr std::int64_t unknown = -1;
+    const auto& topic = request_["Topics"].elements.at(0);
+    out_.integer(not_throttled).integer(std::int16_t{0}).integer(std::int32_t{0}).array(1);
+    const kafka::TopicPartition partition{
+        repeat_topic(topic, "Topic"),
+        static_cast<std::int32_t>(topic["Partitions"].elements.at(0)["Partition"].number)};
+    auto end = unknown;
+    const auto error = code_of([&] { end = handler_.list_offset(partition, {}, kafka::OffsetSpec::high_watermark); });
+    out_.array(1).integer(partition.partition).integer(error).integer(end).integer(unknown).integer(unknown);
+    out_.array(0).integer(std::int32_t{-1}).bytes({}).no_tags().no_tags();
+  }
+
   void produce() {
     const auto& topics = request_["TopicData"].elements;
     out_.array(topics.size());
     for (const auto& topic : topics) {
       const auto id = topic_id_in(topic);
-      std::string name(topic["Name"].text());
-      if (request_.version >= produce_by_topic_id) {
-        for (const auto& entry : handler_.cluster().topics)
-          if (entry.second.id == id) name = entry.first;
-        out_.raw(id.bytes);
-      } else {
-        out_.string(name);
-      }
+      const auto name = repeat_topic(topic, "Name");
       out_.array(topic["PartitionData"].elements.size());
       for (const auto& data : topic["PartitionData"].elements)
         append({name, static_cast<std::int32_t>(data["Index"].number)}, {.topic_id = id}, data["Records"].bytes);

@@ -165,6 +165,19 @@ Request end_txn_request(const std::string& transactional_id, const kafka::Transa
   return request_of(ApiKey::end_txn, end.raises_epoch ? 5 : 4, out);
 }
 
+Request fetch_request(const kafka::TopicPartition& partition, std::optional<mapping::TopicId> topic_id) {
+  constexpr std::int32_t none = -1, size_max = 1 << 20;
+  codec::Writer out(true);
+  out.integer(none).integer(0).integer(0).integer(size_max).integer(std::int8_t{0}).integer(0).integer(none).array(1);
+  if (topic_id)
+    out.raw(topic_id->bytes);
+  else
+    out.string(partition.topic);
+  out.array(1).integer(partition.partition).integer(none).integer(std::int64_t{0}).integer(none);
+  out.integer(std::int64_t{none}).integer(size_max).no_tags().no_tags();
+  return request_of(ApiKey::fetch, topic_id ? 13 : 12, out.array(0).string(""));
+}
+
 Request produce_request(const ProduceRequest& request) {
   constexpr std::int16_t acks_all = -1;
   auto out = begin_with(request.transactional_id);

@@ -13,6 +13,7 @@ namespace memory::wire {
 
 enum class ApiKey : std::int16_t {
   produce = 0,
+  fetch = 1,
   metadata = 3,
   offset_commit = 8,
   find_coordinator = 10,
@@ -63,6 +64,8 @@ Request add_partitions_request(const std::string& transactional_id, kafka::Produ
                                const std::string& topic, const std::set<std::int32_t>& partitions);
 Request end_txn_request(const std::string& transactional_id, const kafka::TransactionEnd& end);
 Request produce_request(const ProduceRequest& request);
+// With an id it has version 13, and otherwise 12. The response has the high watermark and no records.
+Request fetch_request(const kafka::TopicPartition& partition, std::optional<mapping::TopicId> topic_id);
 
 // A frame and its fields, which point into it. Reading throws std::logic_error if the frame is malformed.
 class Message {

@@ -188,18 +188,6 @@ TEST_CASE("a carried member commits as the placeholder, so the coordinator can s
   CHECK(member.send(commit(3, "zombie"), 1).bytes == commit(3, "zombie"));
 }
 
-TEST_CASE("a carried member runs on at the new cluster until its rebalance is due") {
-  using enum Ownership;
-  Member member;
-  member.groups.is_rebalance_due = false;
-  member.carry("reserved");
-  CHECK(member.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(0));
-  CHECK(member.exchange(heartbeat("other"), heartbeat_response(25)) == heartbeat_response(25));
-  member.carry("m", false);
-  CHECK(member.exchange(consumer_heartbeat(some), consumer_response(unstated, code::group_id_not_found)) ==
-        consumer_response(unstated));
-}
-
 TEST_CASE("a carried member joins and leaves the new cluster with its reserved id, in every version") {
   const auto version = GENERATE(range<Version>(0, 10));
   CAPTURE(version);

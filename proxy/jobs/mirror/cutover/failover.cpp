@@ -94,9 +94,7 @@ class Failover final : public Operation {
     if (!context_.config.is_of_switch())
       report_.warn(found::unfenced_source, {}, "the source is not fenced",
                    "keep producers away from it when it returns");
-    if (advises_consumers())
-      ask_to_stop_consumers(
-          "could reach the destination without a restart, for example through a DNS name that you move", report_);
+    if (advises_consumers()) ask_to_stop_consumers(report_);
   }
 
   Async<> execute() override {
@@ -209,7 +207,7 @@ class Failover final : public Operation {
     return starts;
   }
 
-  // A switch has its own rule, because the proxy lets some consumers notice the failover.
+  // A switch has its own rule, because it fills the offsets that consumers have passed.
   bool advises_consumers() const { return live_ == Live::copy && !context_.config.is_of_switch(); }
 
   void report_rewinds() {

@@ -91,11 +91,11 @@ Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::strin
                 "Start its consumers with auto.offset.reset=earliest");
 }
 
-void ask_to_stop_consumers(std::string_view which, Report& report) {
+void ask_to_stop_consumers(Report& report) {
   report.warn(stop_consumers, {}, "a consumer that keeps its position of the lost cluster skips new records",
-              fmt::format("Before the failover, stop every consumer that {}. Wait until its process has exited, and "
-                          "start it again after the failover",
-                          which));
+              "Before the failover, stop every consumer that could reach the destination without a restart, for "
+              "example through a DNS name that you move. Wait until its process has exited, and start it again after "
+              "the failover");
 }
 
 Async<> ConsumerRewinds::read_offsets() {

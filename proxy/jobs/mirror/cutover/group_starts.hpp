@@ -11,8 +11,8 @@ Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::strin
                               kafka::AdminMode mode, Report& report);
 
 // A consumer that runs through a failover can keep its position of the lost cluster, and then skips the new records
-// below that position. `which` completes "stop every consumer that".
-void ask_to_stop_consumers(std::string_view which, Report& report);
+// below that position.
+void ask_to_stop_consumers(Report& report);
 
 // Tells how to rewind such a consumer: to its group's offset, but at most to the end of the copied records. That end
 // alone would skip a backlog, and a time would depend on the records' timestamps.

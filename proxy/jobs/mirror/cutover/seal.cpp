@@ -28,6 +28,17 @@ Async<Writer> writer_at(LogView view, std::int64_t offset) {
   co_return header.producer_epoch == seal_epoch ? Writer::seal : Writer::mirror;
 }
 
+// That of an earlier seal, or else the one that seal() would take.
+std::int64_t sealing_id(std::span<const ProducerState> producers, mapping::Region source, std::int64_t end) {
+  OwnId id(source);
+  id.take_over(producers, end);
+  const auto sealed = std::ranges::find_if(producers, [source](const ProducerState& one) {
+    return OwnId::is_one(one.producer_id) && OwnId::region_of(one.producer_id) == source &&
+           one.producer_epoch == seal_epoch;
+  });
+  return sealed != producers.end() ? sealed->producer_id : id.producer_id();
+}
+
 // Returns why the broker would still take late writes, or empty.
 Async<std::string> write_seal(kafka::Client& destination, TopicPartition partition, kafka::Leader leader,
                               kafka::Markers marker, kafka::SendGuard guard) {
@@ -111,6 +122,21 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
       low = middle + 1;
   }
   co_return high;
+}
+
+Async<std::int64_t> extend_seal(kafka::Client& destination, TopicPartition partition, mapping::Region source,
+                                std::int64_t bound, kafka::SendGuard guard) {
+  KafkaLog<> log(destination, partition);
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const LogView view{destination.scheduler(), log, leader, true, "destination"};
+  const auto end = co_await log_end_offset(view);
+  const auto replicated = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
+  if (replicated < end || end >= bound) co_return replicated;
+  const auto producers = co_await destination.describe_producers(partition, leader);
+  const auto count = static_cast<std::int32_t>(std::min(bound - end, DestinationWriter::markers_max));
+  const kafka::Markers markers{sealing_id(producers, source, end), seal_epoch, INT32_MAX, 0, count};
+  co_await destination.write_markers(partition, leader, markers, guard);
+  co_return co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
 }
 
 }  // namespace proxy::cutover

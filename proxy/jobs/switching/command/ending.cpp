@@ -137,7 +137,11 @@ Async<> Ending::report_outcome(std::string failure) {
   if (!is_mine(state)) throw FatalError(failure.empty() ? "another command has changed the journal" : failure);
   if (state.active == target_.cluster_id()) {
     if (!failure.empty()) report_.warn(found::step_failed, {}, failure);
-    if (state.attempt.handover && !state.attempt.groups) report_groups(handover_.groups(), report_);
+    if (state.attempt.handover && !state.attempt.groups)
+      report_groups(handover_.groups(), report_);
+    else if (!handover_.groups().empty())
+      report_.refuse(found::not_rejoined, {},
+                     "the command has not seen the groups rejoin, so they may have read records again");
     report_.advice = fmt::format("The clients now use {}. `mirrorpid reverse` makes {} the standby.{}",
                                  target_.address(), source_.address(), rest);
     if (!state.attempt.fenced_topics.empty())

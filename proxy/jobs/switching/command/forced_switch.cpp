@@ -9,6 +9,7 @@
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/jobs/switching/command/commands.hpp"
 #include "proxy/jobs/switching/handover/conclusion.hpp"
+#include "proxy/jobs/switching/handover/gap_filling.hpp"
 #include "proxy/jobs/switching/handover/handover.hpp"
 #include "proxy/jobs/switching/handover/left_fences.hpp"
 #include "proxy/jobs/switching/handover/obsolete.hpp"
@@ -39,12 +40,14 @@ class ForcedSwitch final : public cutover::Operation {
       co_return;
     }
     instances_ = only_instances(target_.members(lease));
-    if (is_retreat(state_, target_.cluster_id())) {
-      co_await plan_retreat();
-    } else if (is_repeat()) {
+    if (is_repeat()) {
       co_await plan_repeat();
       report_.findings = with_accepted(report_.findings, accepted_);
       co_return;
+    }
+    auto inquiring = client_.retry([this](kafka::Freshness) { return inquire_bounds(target_, state_.rank.term); });
+    if (is_retreat(state_, target_.cluster_id())) {
+      co_await plan_retreat();
     } else if (state_.phase == Phase::commit) {
       report_.refuse(found::under_way, {},
                      "a switch to that cluster is committed, and the instances finish it without loss");
@@ -59,10 +62,8 @@ class ForcedSwitch final : public cutover::Operation {
         "stop every instance that can reach only " + lost_.address() + ", because it keeps serving from there");
     report_.warn(found::not_exactly_once, {},
                  "transactional producers may have to be restarted, and exactly-once does not hold across a failover");
-    cutover::ask_to_stop_consumers(
-        "neither detects log truncation by leader epochs nor returns to its group's committed offsets when it loses "
-        "its membership. If you are unsure of a consumer, stop it",
-        report_);
+    if (!report_.is_refused()) co_await preview_gaps(std::move(inquiring));
+    report_.findings = with_overrides(report_.findings, accepted_);
   }
 
   Async<> execute() override {
@@ -77,9 +78,12 @@ class ForcedSwitch final : public cutover::Operation {
     renew_instances();
     step = run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
     co_await step;
+    step = run_.final_step("fill", "filling the offsets that the lost cluster has handed out",
+                           [&] { return fill(conclusion); });
+    co_await step;
     step = run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
     co_await step;
-    report_rewinds();
+    report_skipping();
     step = run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
     co_await step;
     co_await presence.leave();
@@ -114,6 +118,22 @@ class ForcedSwitch final : public cutover::Operation {
     report_.warn(found::data_loss, {},
                  "the records, group offsets and topics that clients have written to " + lost_.address() +
                      " since the switch are missing");
+  }
+
+  Async<> preview_gaps(Async<KnownBounds> inquiring) {
+    const auto known = co_await inquiring;
+    const auto tables = co_await next_tables();
+    auto plan = co_await measure_gaps(client_, tables.topics, known.bounds);
+    if (plan.markers > 0)
+      report_.plan.push_back(fmt::format("hold them until {} fill the offsets that {} has handed out beyond the copies",
+                                         count_of(static_cast<std::size_t>(plan.markers), "marker"), lost_.address()));
+    report_gaps({state_.rank.term, true, known.unknown_instances, std::move(plan.unfilled_topics)},
+                FailoverStage::planned, report_);
+  }
+
+  void report_skipping() {
+    const auto gaps = journals_.state()->attempt.gaps.value_or(Gaps{{}, false, {"that has ended the failover"}});
+    if (report_gaps(gaps, FailoverStage::done, report_)) report_rewinds();
   }
 
   // The tables have the ends also if the clients have returned to topics that were no copies.
@@ -203,12 +223,15 @@ class ForcedSwitch final : public cutover::Operation {
         note && state_.attempt.is_failover && note->rank.term.value + 1 == state_.rank.term.value)
       note_.incomplete = note->incomplete;
     const auto copies = co_await copies_from(state_.attempt.from, Scope::selected);
-    if (copies.empty() && state_.attempt.is_failover) {
+    if (!copies.empty() && state_.attempt.is_failover)
+      report_.plan.push_back("make these copies writable: " + list_of(copies));
+    if (state_.has_open_gaps()) report_.plan.emplace_back("fill the offsets that the lost cluster has handed out");
+    if (!report_.plan.empty()) co_return;
+    if (state_.attempt.is_failover) {
       co_await rewinds_.read_offsets();
-      report_rewinds();
+      report_skipping();
     }
-    if (copies.empty() || !state_.attempt.is_failover) co_return co_await report_remains();
-    report_.plan = {"make these copies writable: " + list_of(copies)};
+    co_await report_remains();
   }
 
   Async<> plan_failover() {
@@ -274,13 +297,13 @@ class ForcedSwitch final : public cutover::Operation {
       report_.warn(found::unanswered, {}, "consumers with a group.instance.id may have to be restarted: " + failure);
   }
 
-  // The records of the promoted topics have both ids, and the cutover offsets.
+  // The topics' records have both ids, and once they are promoted the cutover offsets.
   Async<> describe_copies(mapping::Handover& handover) {
     TopicRecords records(client_);
     co_await cutover::read_records(records);
     for (const auto& topic : select_recorded(lost_.site().mirror, records.all(), client_.metadata()))
       if (const auto record = cutover::current_record(records, topic);
-          record && record->is_promoted() && record->source_cluster_id == state_.active) {
+          record && (record->is_promoted() || record->is_copied()) && record->source_cluster_id == state_.active) {
         auto& moved =
             handover.topics[topic.name] = {record->source_topic_id, topic.destination_id, {}, record->cutover.offsets};
         std::ranges::replace(moved.cutover, -1, mapping::Translation::no_end);  // of a partition without a leader
@@ -319,17 +342,7 @@ class ForcedSwitch final : public cutover::Operation {
     if (!has_won) throw RetriableError("the journal has changed meanwhile");
   }
 
-  Async<> open() {
-    if (is_repeat()) co_return co_await request_fence();
-    co_await target_.read();
-    const auto latest = *journals_.state();
-    if (latest.rank.term > state_.rank.term && latest.active == target_.cluster_id()) co_return;
-    if (latest.rank.term > state_.rank.term && !is_retreat(latest, target_.cluster_id()))
-      throw FatalError("another switch has moved the clients meanwhile");
-    if (latest.phase == Phase::commit && !is_retreat(latest, target_.cluster_id()))
-      throw RetriableError("a switch to that cluster has been committed meanwhile");
-    state_ = latest;
-
+  Async<mapping::Translation::Tables> next_tables() {
     const auto current = journals_.translation();
     if (!current) throw FatalError(journals_.damage(Need::standby));
     mapping::Handover handover{failover_term(state_), journals_.scheduler().timestamp()};
@@ -341,15 +354,35 @@ class ForcedSwitch final : public cutover::Operation {
       co_await describe_copies(handover);
     auto tables = mapping::next_tables(*current, handover);
     tables.sequences.clear();  // the batches that they stand for may not have been copied
-    const auto content = serialize(mapping::Translation(handover.term, std::move(tables)).tables());
+    co_return tables;
+  }
+
+  Async<> open() {
+    if (is_repeat()) co_return co_await request_fence();
+    co_await target_.read();
+    const auto latest = *journals_.state();
+    if (latest.rank.term > state_.rank.term && latest.active == target_.cluster_id()) co_return;
+    if (latest.rank.term > state_.rank.term && !is_retreat(latest, target_.cluster_id()))
+      throw FatalError("another switch has moved the clients meanwhile");
+    if (latest.phase == Phase::commit && !is_retreat(latest, target_.cluster_id()))
+      throw RetriableError("a switch to that cluster has been committed meanwhile");
+    state_ = latest;
+
+    const auto term = failover_term(state_);
+    auto tables = co_await next_tables();
+    const auto content = serialize(mapping::Translation(term, std::move(tables)).tables());
     Attempt attempt{run_.id, state_.active == target_.cluster_id() ? state_.attempt.to : state_.active,
-                    target_.cluster_id(), handover.timestamp};
-    attempt.tables = describe_blob(handover.term, "tables-" + run_.id, content);
+                    target_.cluster_id(), journals_.scheduler().timestamp()};
+    attempt.tables = describe_blob(term, "tables-" + run_.id, content);
     co_await target_.store(*attempt.tables, content);
     auto next = failed_over(state_, attempt);
     next.obsolete.insert(obsolete_.begin(), obsolete_.end());
     const bool has_won = co_await journals_.advance(next);
     if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+
+  Async<> fill(Conclusion& conclusion) {
+    if (const auto state = *journals_.state(); state.has_open_gaps()) co_await conclusion.step(state, "");
   }
 
   Async<> finish(Conclusion& conclusion) {

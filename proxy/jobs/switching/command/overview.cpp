@@ -66,6 +66,10 @@ Async<> judge_standby(Command& command, State state, cutover::Report& report) {
   const ServiceQuestion question{&active.site(), standby.site(), state.transaction_version, command.principals};
   const auto service = co_await survey_service(question, clients);
   judge_service(service, Severity::warning, report);
+  if (!clients.seen.marker_readers.empty())
+    report.warn(found::reads_markers, clients.seen.marker_readers,
+                "is kafka-go, which can deliver each marker of a failover as a record",
+                "Let the application ignore them");
   std::set<std::string> deleted;
   for (const auto& [name, copy] : state.obsolete)
     if (copy.cluster_id == standby.cluster_id()) deleted.insert(name);

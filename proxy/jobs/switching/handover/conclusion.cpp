@@ -7,6 +7,7 @@
 #include "proxy/jobs/mirror/cutover/own_settings.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/jobs/switching/handover/former_fence.hpp"
+#include "proxy/jobs/switching/handover/gap_filling.hpp"
 #include "proxy/jobs/switching/handover/handover.hpp"
 #include "proxy/jobs/switching/handover/left_fences.hpp"
 #include "proxy/jobs/switching/journal/confirmation.hpp"
@@ -82,6 +83,8 @@ Async<> Conclusion::step(State state, std::string reason) {
   } else if (state.phase == Phase::cleanup) {
     co_await release_groups(state);
     co_await return_topics(state);
+  } else if (state.has_open_gaps()) {
+    co_return co_await fill_gaps(journals_, presence_, state);
   } else if (state.phase == Phase::open && state.attempt.groups) {
     co_return co_await await_groups(state);
   } else if (state.phase == Phase::open) {

@@ -156,18 +156,18 @@ void report_groups(const MovingGroups& groups, cutover::Report& report) {
   report.group_handover = {tally.clean, tally.unclean};
   for (const auto& [id, group] : groups) {
     for (const auto& entry : group.late)
-      report.warn(found::member_late, {entry.second},
-                  "has expired, has not rebalanced in time, or may have left because it could not poll. It loses its "
-                  "partitions, and what it has not committed is read again",
-                  "If it is still running, raise --settle, or its session.timeout.ms and max.poll.interval.ms");
+      report.refuse(found::member_late, {entry.second},
+                    "has expired, has not rebalanced in time, or may have left because it could not poll. It loses its "
+                    "partitions, and what it has not committed is read again",
+                    "If it is still running, raise --settle, or its session.timeout.ms and max.poll.interval.ms");
     if (group.is_revoking() || (!group.is_carried() && !group.old.members.empty()))
-      report.warn(found::not_handed_over, {id},
-                  "members that keep their partitions during a rebalance lose them, because " +
-                      (!group.obstacle.empty() ? group.obstacle
-                       : group.is_carried()    ? "it mixes two protocols"
-                                               : "it was in a rebalance all the time"));
+      report.refuse(found::not_handed_over, {id},
+                    "members that keep their partitions during a rebalance lose them, because " +
+                        (!group.obstacle.empty() ? group.obstacle
+                         : group.is_carried()    ? "it mixes two protocols"
+                                                 : "it was in a rebalance all the time"));
     if (!group.has_returned && group.late.empty())
-      report.warn(found::not_rejoined, {id}, "its members have not been seen at the new cluster yet");
+      report.refuse(found::not_rejoined, {id}, "its members have not been seen at the new cluster yet");
   }
 }
 

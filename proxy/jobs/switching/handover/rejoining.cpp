@@ -16,22 +16,9 @@ Rejoining::Rejoining(Journals& journals, const State& state)
       scheduler_(journals.scheduler()),
       opened_(state),
       began_at_(scheduler_.now()),
-      due_at_(began_at_ + validation_time(state.attempt.groups->settle)),
       deadline_(began_at_ + rejoin_time(state.attempt.groups->settle)),
       record_(scheduler_, [this] { return record_progress(); }),
-      listening_(listen()),
-      beginning_(begin_rebalance()) {}
-
-Async<> Rejoining::begin_rebalance() {
-  for (co_await scheduler_.sleep_until(due_at_);; co_await scheduler_.sleep(100ms)) {
-    try {
-      co_await record_();
-      co_return;
-    } catch (const std::runtime_error& error) {
-      log::debug(error.what());
-    }
-  }
-}
+      listening_(listen()) {}
 
 Async<> Rejoining::listen() {
   for (;; co_await scheduler_.sleep(50ms))
@@ -124,10 +111,8 @@ Async<kafka::Nothing> Rejoining::record_progress() {
   const auto state = current();
   auto next = successor(state);
   next.attempt.late_members.insert(late_members_.begin(), late_members_.end());
-  if (auto& plan = next.attempt.groups) {
+  if (auto& plan = next.attempt.groups)
     std::erase_if(plan->awaited, [this](std::uint64_t group) { return released_groups_.contains(group); });
-    plan->is_rebalance_due = plan->is_rebalance_due || scheduler_.now() >= due_at_;
-  }
   const bool is_recorded = next.attempt == state.attempt;
   if (!is_recorded) {
     const bool has_won = co_await journals_.advance(next);
@@ -152,7 +137,6 @@ Async<bool> Rejoining::await_any(kafka::Group group, MemberHashes members) {
 }
 
 Async<> Rejoining::end(std::optional<GroupTally> tally) {
-  beginning_ = {};
   const auto next = rejoined(current(), std::move(tally), static_members_);
   co_await journals_.advance(next);
 }

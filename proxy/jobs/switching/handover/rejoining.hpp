@@ -30,7 +30,6 @@ class Rejoining {
 
  private:
   Async<> listen();
-  Async<> begin_rebalance();
   std::vector<CarriedMember> absent_from(const PreparedGroup& group, const kafka::GroupDescription& there) const;
   bool is_awaited(std::uint64_t member) const;
   Async<> release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome);
@@ -42,13 +41,13 @@ class Rejoining {
   Journal& journal_;  // of the new cluster
   Scheduler& scheduler_;
   const State opened_;
-  const Scheduler::Time began_at_, due_at_, deadline_;
+  const Scheduler::Time began_at_, deadline_;
   std::map<std::uint64_t, Scheduler::Time> heard_at_;
   MemberHashes left_, revoked_;
   std::set<std::uint64_t> released_groups_;
   MemberHashes static_members_, late_members_;
   Coalesced<kafka::Nothing> record_;
-  Async<> listening_, beginning_;
+  Async<> listening_;
 };
 
 }  // namespace proxy::switching

@@ -20,12 +20,14 @@ Instance::Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usag
       scheduler_(journals_.scheduler()),
       member_{.id = fmt::format("{:08x}{:08x}", scheduler_.random(), scheduler_.random()),
               .name = std::move(name),
-              .problems = {"it has not reached the standby yet"}},
+              .problems = {"it has not reached the standby yet"},
+              .keeps_bounds = true},
       idle_at_(scheduler_.now()),
       presence_(
           journals_, [this] { return describe(); }, [this] { follow(); }),
       caretaker_(std::in_place, journals_, presence_, member_),
       report_({journals_, presence_, host_, usage_, member_, has_read_}),
+      bounds_(journals_, presence_, member_, has_read_),
       confirming_(confirm()),
       aging_(age_usage()) {}
 
@@ -40,8 +42,10 @@ void Instance::retire() {
   if (!std::exchange(member_.is_retired, true)) presence_.announce();
 }
 
+// Without its bounds it stays in the journals as if it had been killed, so that a failover knows what is missing.
 Async<> Instance::leave() {
-  return presence_.leave();
+  const bool are_bounds_stored = co_await bounds_.store_at_end();
+  if (are_bounds_stored) co_await presence_.leave();
 }
 
 Member Instance::describe() {
@@ -63,6 +67,7 @@ Async<> Instance::age_usage() {
 
 ClientView Instance::view_of(const State& state, const Journal& active) {
   ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
+  view.bounds = bounds_.bounds_of(state.rank.term);
   const auto hidden = hidden_topics(state);
   view.obsolete_topics.insert(hidden.begin(), hidden.end());
   if (orders_ && orders_->view.translation == view.translation) {
@@ -88,7 +93,7 @@ GroupOrders Instance::groups_of(const State& state) {
   }
   auto plan = state.attempt.groups.value_or(GroupPlan());
   return {std::move(plan.revoking), blob == carried_blob_ ? carried_ : nullptr, state.attempt.late_members,
-          std::move(plan.awaited), !state.attempt.groups || plan.is_rebalance_due};
+          std::move(plan.awaited), state.phase == Phase::open && !state.attempt.is_failover};
 }
 
 void Instance::follow() {
@@ -114,11 +119,10 @@ void Instance::follow() {
   if (!orders_ && lease_end <= scheduler_.uptime()) return;
   const auto site = journals_.index_of(*serving);
   const bool has_moved = !orders_ || state->rank.term != ordered_.term || site != orders_->site;
-  if (has_moved || state->phase != phase_) {
-    phase_began_at_ = scheduler_.now();
+  if (has_moved || state->phase != phase_)
     log::milestone("switch: " + std::string(to_string(state->phase)),
                    {{"term", std::to_string(state->rank.term.value)}, {"active", serving->address()}});
-  }
+  if (has_moved || orders_->gate == Gate::holding) quiet_since_ = scheduler_.now();
   phase_ = state->phase;
   if (phase_ == Phase::idle) idle_at_ = scheduler_.now();
   if (has_moved) {
@@ -127,7 +131,7 @@ void Instance::follow() {
     member_.news.heard.clear();
   }
   // Consumers must not depend on anybody to end that phase.
-  const bool is_overdue = gate_of(*state) == Gate::quiet && scheduler_.now() > phase_began_at_ + 15s;
+  const bool is_overdue = gate_of(*state) == Gate::quiet && scheduler_.now() > quiet_since_ + 15s;
   const auto view = view_of(*state, *serving);
   const auto standby = journals_.standby() != nullptr ? journals_.standby()->cluster_id() : "";
   // A connection keeps the ClientView that it began with, so it has to be closed when the hidden topics change. It is

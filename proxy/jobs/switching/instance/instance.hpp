@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "proxy/jobs/switching/instance/bounds_keeper.hpp"
 #include "proxy/jobs/switching/instance/caretaker.hpp"
 #include "proxy/jobs/switching/instance/host.hpp"
 #include "proxy/jobs/switching/instance/instance_status.hpp"
@@ -44,9 +45,10 @@ class Instance {
   Scheduler& scheduler_;
   Member member_;
   std::optional<Orders> orders_;
-  Rank ordered_;               // identifies the journal state from which `orders_` was derived
-  Phase phase_ = Phase::idle;  // of that state
-  Scheduler::Time idle_at_, phase_began_at_, news_taken_at_;
+  Rank ordered_;                 // identifies the journal state from which `orders_` was derived
+  Phase phase_ = Phase::idle;    // of that state
+  Scheduler::Time quiet_since_;  // of the last Gate::quiet
+  Scheduler::Time idle_at_, news_taken_at_;
   NewsWindow news_;
   std::optional<Blob> carried_blob_;  // identifies the journal records from which `carried_` was parsed
   std::shared_ptr<const GroupOrders::Carried> carried_;
@@ -56,6 +58,7 @@ class Instance {
   Presence presence_;
   std::optional<Caretaker> caretaker_;
   SelfReport report_;
+  BoundsKeeper bounds_;
   Async<> admitting_, confirming_, aging_;
 };
 

@@ -201,7 +201,8 @@ Async<> SelfReport::answer(Journal& active) {
   auto report = parts_.usage.report();
   report.writers = std::move(writers);
   if (const auto translation = journals_.translation())
-    name_topics(report.uses, *translation, active.site().client.metadata());
+    for (auto* uses : {&report.uses, &report.unacknowledged})
+      name_topics(*uses, *translation, active.site().client.metadata());
   const auto content = serialize(report);
   const auto blob = describe_blob(journals_.state()->rank.term,
                                   fmt::format("clients-{}-{:08x}", self_.id, scheduler_.random()), content);

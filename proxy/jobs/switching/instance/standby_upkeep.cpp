@@ -16,6 +16,7 @@ Async<> StandbyUpkeep::run(State state) {
   co_await run_if_due(&StandbyUpkeep::tend_copies, 10s, copies_, state);
   co_await run_if_due(&StandbyUpkeep::note_transactions, 2s, transactions_, state);
   co_await run_if_due(&StandbyUpkeep::tend_offsets, 1min, offsets_, state);
+  co_await run_if_due(&StandbyUpkeep::tend_departures, 2s, departed_, state);
 }
 
 Async<> StandbyUpkeep::run_if_due(Task task, Scheduler::Duration interval, Schedule& schedule, State state) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "proxy/jobs/switching/handover/obsolete.hpp"
+#include "proxy/jobs/switching/instance/departures.hpp"
 #include "proxy/jobs/switching/journal/presence.hpp"
 
 namespace proxy::switching {
@@ -39,11 +40,13 @@ class StandbyUpkeep {
   Async<> tend_offsets(State state);
   Async<> note_transactions(State state);
   Async<> end_retry_window(State state);
+  Async<> tend_departures(State state) { return departures_.tend(std::move(state)); }
 
   Journals& journals_;
   Presence& presence_;
   Scheduler& scheduler_;
-  Schedule copies_, offsets_, transactions_, window_;
+  Schedule copies_, offsets_, transactions_, window_, departed_;
+  Departures departures_{journals_, presence_};
   std::optional<TopicRecords> records_;  // of the standby
   std::string records_cluster_;
   std::map<std::string, Sighting> obsolete_copies_;

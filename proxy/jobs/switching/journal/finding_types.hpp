@@ -13,6 +13,7 @@ inline constexpr FindingType table_limit{"table_limit"};
 inline constexpr FindingType no_replicas{"no_replicas"};
 inline constexpr FindingType replica_count{"replica_count"};
 inline constexpr FindingType replica_problem{"replica_problem", "instance {}: "};
+inline constexpr FindingType old_release{"old_release", "instance {}: "};
 inline constexpr FindingType other_standby{"other_standby", "instance {}: "};
 inline constexpr FindingType selection{"selection", "instance {}: "};
 inline constexpr FindingType replicas_running{"replicas_running", "instance {}: "};
@@ -54,6 +55,8 @@ inline constexpr FindingType subscription_unknown{"unchecked", "group {}: "};
 inline constexpr FindingType member_bypass{"bypass", "client {}: "};
 inline constexpr FindingType producer_bypass{"bypass", "topic {}: "};
 inline constexpr FindingType api_version{"api_version", "client {}: "};
+inline constexpr FindingType unacknowledged{"unacknowledged", "client {}: "};
+inline constexpr FindingType reads_markers{"reads_markers", "client {}: "};
 inline constexpr FindingType report_incomplete{"unchecked"};
 
 // Whether a cluster can serve them
@@ -98,6 +101,8 @@ inline constexpr FindingType step_failed{"step_failed"};
 inline constexpr FindingType no_copies{"missing", "{} "};
 inline constexpr FindingType incomplete_copy{"incomplete_copy", "topic {}: "};
 inline constexpr FindingType data_loss{"data_loss"};
+inline constexpr FindingType unknown_bounds{"stop_consumers", "instance {}: "};
+inline constexpr FindingType unfilled_gap{"stop_consumers", "topic {}: "};
 inline constexpr FindingType stranded_replicas{"stranded_replicas"};
 inline constexpr FindingType not_exactly_once{"not_exactly_once"};
 

@@ -36,13 +36,13 @@ std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
               field<std::uint32_t>(*value, "crc32c")};
 }
 
-// The keys of a planned switch's groups are absent without one.
+// The keys of a planned switch's groups are absent without one. Release 0.10 waits for `rebalance_due`.
 void add_groups(json::object& object, const Attempt& attempt) {
   if (const auto& groups = attempt.groups)
     object["groups"] = {{"revoking", json::value_from(groups->revoking)},
                         {"settle_ms", groups->settle.count()},
                         {"awaited", json::value_from(groups->awaited)},
-                        {"rebalance_due", groups->is_rebalance_due}};
+                        {"rebalance_due", true}};
   if (!attempt.late_members.empty()) object["late"] = json::value_from(attempt.late_members);
   if (const auto& tally = attempt.handover)
     object["handover"] = {
@@ -53,8 +53,7 @@ void read_groups(const json::object& object, Attempt& attempt) {
   if (const auto* groups = object.if_contains("groups"))
     attempt.groups = {optional_field<std::set<std::uint64_t>>(*groups, "revoking"),
                       std::chrono::milliseconds(optional_field<std::int32_t>(*groups, "settle_ms")),
-                      optional_field<std::set<std::uint64_t>>(*groups, "awaited"),
-                      optional_field<bool>(*groups, "rebalance_due")};
+                      optional_field<std::set<std::uint64_t>>(*groups, "awaited")};
   if (object.contains("late")) attempt.late_members = field<std::set<std::uint64_t>>(object, "late");
   if (const auto* tally = object.if_contains("handover"))
     attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
@@ -82,6 +81,9 @@ Attempt read_attempt(const json::value& value) {
   attempt.stops_copying = optional_field<bool>(value, "stops_copying");
   attempt.fenced_topics = optional_field<std::set<std::string>>(value, "fenced_topics");
   attempt.standby_transactions = blob_in(value, "standby_transactions");
+  if (const auto* gaps = value.as_object().if_contains("gaps"))
+    attempt.gaps = {term_in(*gaps), field<bool>(*gaps, "open"), field<std::set<std::string>>(*gaps, "instances"),
+                    field<std::set<std::string>>(*gaps, "topics")};
   return attempt;
 }
 
@@ -134,6 +136,7 @@ Member read_member(const json::value& value) {
   member.logins = {optional_field(value, "users"),
                    optional_field<std::map<std::string, std::string>>(value, "login_failures"),
                    optional_field<std::size_t>(value, "logins_untested")};
+  member.keeps_bounds = optional_field<bool>(value, "keeps_bounds");
   return member;
 }
 
@@ -144,6 +147,14 @@ Pairing read_pairing(const json::value& value) {
   return pairing;
 }
 
+std::set<ClientUse> uses_in(const json::value& object, std::string_view key) {
+  std::set<ClientUse> uses;
+  for (const auto& one : optional_field<json::array>(object, key))
+    uses.insert({json::value_to<std::string>(one.at(0)), ClientUse::Kind{json::value_to<std::uint8_t>(one.at(1))},
+                 json::value_to<std::string>(one.at(2))});
+  return uses;
+}
+
 ClientReport read_client_report(const json::value& value) {
   using Timeouts = std::map<std::uint64_t, std::int32_t>;
   ClientReport report{field<std::set<std::uint64_t>>(value, "members"),
@@ -151,10 +162,9 @@ ClientReport read_client_report(const json::value& value) {
   for (const auto& one : value.at("apis").as_array())
     report.versions[{field<std::int16_t>(one, "key"), field<std::int16_t>(one, "lowest")}] =
         field<std::set<std::string>>(one, "clients");
-  for (const auto& one : optional_field<json::array>(value, "uses"))
-    report.uses.insert({json::value_to<std::string>(one.at(0)),
-                        ClientUse::Kind{json::value_to<std::uint8_t>(one.at(1))},
-                        json::value_to<std::string>(one.at(2))});
+  report.uses = uses_in(value, "uses");
+  report.unacknowledged = uses_in(value, "unacknowledged");
+  report.marker_readers = optional_field<std::set<std::string>>(value, "marker_readers");
   report.sessions_ms = optional_field<Timeouts>(value, "sessions_ms");
   report.poll_timeouts_ms = optional_field<Timeouts>(value, "poll_timeouts_ms");
   report.request_size_max = optional_field<std::int32_t>(value, "request_size_max");
@@ -167,6 +177,13 @@ ClientReport read_client_report(const json::value& value) {
 // JSON must be UTF-8. Names that are UTF-8 stay as they are, because ACLs are matched against them.
 std::string as_text(const std::string& name) {
   return config::find_invalid_utf8(name) == std::string::npos ? name : as_ascii(name);
+}
+
+json::array to_json(const std::set<ClientUse>& uses) {
+  json::array rows;
+  for (const auto& use : uses)
+    rows.push_back(json::array{as_text(use.user), static_cast<int>(use.kind), as_text(use.name)});
+  return rows;
 }
 
 PreparedGroups read_prepared_groups(const json::value& value) {
@@ -234,6 +251,11 @@ std::string serialize(const State& state) {
                                {"standby_transactions", to_json(attempt.standby_transactions)},
                                {"unmoved", json::value_from(attempt.unmoved)}}}};
   add_groups(object["attempt"].as_object(), attempt);
+  if (const auto& gaps = attempt.gaps)
+    object["attempt"].as_object()["gaps"] = {{"term", gaps->since.value},
+                                             {"open", gaps->are_open},
+                                             {"instances", json::value_from(gaps->unknown_instances)},
+                                             {"topics", json::value_from(gaps->unfilled_topics)}};
   return json::serialize(object);
 }
 
@@ -269,11 +291,46 @@ std::string serialize(const Member& member) {
                                       {"retired", member.is_retired},
                                       {"users", member.logins.users},
                                       {"login_failures", json::value_from(member.logins.failures)},
-                                      {"logins_untested", member.logins.untested}});
+                                      {"logins_untested", member.logins.untested},
+                                      {"keeps_bounds", member.keeps_bounds}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {
   return parse_object(text, read_member);
+}
+
+std::string serialize(const BoundsReport& report) {
+  return json::serialize(json::object{{"version", format_version},
+                                      {"id", report.id},
+                                      {"term", report.term.value},
+                                      {"bounds", to_json(report.bounds)},
+                                      {"inquiry", report.inquiry},
+                                      {"final_before", report.final_before.value},
+                                      {"ended", report.has_ended},
+                                      {"peers", report.peers ? json::value_from(*report.peers) : json::value()}});
+}
+
+std::optional<BoundsReport> parse_bounds_report(std::string_view text) {
+  return parse_object(text, [](const json::value& value) {
+    BoundsReport report{field(value, "id"),
+                        term_in(value),
+                        blob_in(value, "bounds").value(),
+                        field(value, "inquiry"),
+                        {field<std::int32_t>(value, "final_before")},
+                        field<bool>(value, "ended")};
+    if (!value.at("peers").is_null()) report.peers = field<std::map<std::string, std::string>>(value, "peers");
+    return report;
+  });
+}
+
+std::string serialize(const OffsetBounds& bounds) {
+  return json::serialize(json::object{{"version", format_version}, {"topics", json::value_from(bounds.by_topic)}});
+}
+
+std::optional<OffsetBounds> parse_bounds(std::string_view text) {
+  return parse_object(text, [](const json::value& value) {
+    return OffsetBounds{field<decltype(OffsetBounds::by_topic)>(value, "topics")};
+  });
 }
 
 std::string serialize(const Pairing& pairing) {
@@ -294,9 +351,8 @@ std::string serialize(const ClientReport& report) {
     for (const auto& id : client_ids) clients.insert(as_ascii(id));
     apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", json::value_from(clients)}});
   }
-  json::array uses, writers;
-  for (const auto& use : report.uses)
-    uses.push_back(json::array{as_text(use.user), static_cast<int>(use.kind), as_text(use.name)});
+  json::array writers, marker_readers;
+  for (const auto& id : report.marker_readers) marker_readers.emplace_back(as_text(id));
   for (const auto& [topic, ids] : report.writers)
     writers.push_back(json::object{{"topic", topic}, {"producers", json::value_from(ids)}});
   return json::serialize(json::object{{"version", format_version},
@@ -304,7 +360,9 @@ std::string serialize(const ClientReport& report) {
                                       {"producers", json::value_from(report.producers)},
                                       {"complete", report.is_complete},
                                       {"apis", std::move(apis)},
-                                      {"uses", std::move(uses)},
+                                      {"uses", to_json(report.uses)},
+                                      {"unacknowledged", to_json(report.unacknowledged)},
+                                      {"marker_readers", std::move(marker_readers)},
                                       {"sessions_ms", json::value_from(report.sessions_ms)},
                                       {"poll_timeouts_ms", json::value_from(report.poll_timeouts_ms)},
                                       {"request_size_max", report.request_size_max},

@@ -8,6 +8,7 @@
 #include "proxy/jobs/switching/journal/prepared_groups.hpp"
 #include "proxy/jobs/switching/journal/state.hpp"
 #include "proxy/relay/filters/switch/client_report.hpp"
+#include "proxy/relay/filters/switch/offset_bounds.hpp"
 
 // The values in the switch's journal; docs/internals/formats.md describes them. A parser returns nothing if the value
 // is malformed or from a later release.
@@ -18,6 +19,11 @@ std::optional<State> parse_switch_state(std::string_view text);
 
 std::string serialize(const Member& member);
 std::optional<Member> parse_member(std::string_view text);
+
+std::string serialize(const BoundsReport& report);
+std::optional<BoundsReport> parse_bounds_report(std::string_view text);
+std::string serialize(const OffsetBounds& bounds);
+std::optional<OffsetBounds> parse_bounds(std::string_view text);
 
 std::string serialize(const Pairing& pairing);
 std::optional<Pairing> parse_pairing(std::string_view text);

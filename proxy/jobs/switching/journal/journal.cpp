@@ -21,6 +21,7 @@ namespace {
 constexpr std::size_t chunk_size = 256 << 10;
 constexpr std::string_view blob_prefix = "blob/";
 constexpr const char *pairing_key = "pairing", *inquiry_key = "inquiry", *failover_key = "failover";
+constexpr const char* bounds_inquiry_key = "bounds-inquiry";
 
 // Every instance reads the whole topic when it starts, so it must not depend on the cluster's defaults to stay short.
 // Only closed segments are compacted.
@@ -175,12 +176,16 @@ Async<> Journal::read_from(kafka::Leader leader) {
 // Keys of other kinds are left to later releases.
 void Journal::apply(const codec::Record& record, std::int64_t offset) {
   const auto key = record.key.value_or("");
-  if (record.value.empty()) {
+  if (key.starts_with(bounds_prefix)) {
+    const auto id = key.substr(bounds_prefix.size());
+    content_.bounds_reports.erase(id);
+    if (auto report = parse_bounds_report(record.value)) content_.bounds_reports.emplace(id, std::move(*report));
+  } else if (record.value.empty()) {
     content_.members.erase(key);
     content_.chunks.erase(key);
   } else if (key.starts_with(blob_prefix)) {
     content_.chunks[key] = {record.value, scheduler_.uptime()};
-  } else if (key.starts_with("member/")) {
+  } else if (key.starts_with(member_prefix)) {
     content_.members[key] = {record.value, scheduler_.uptime()};
   } else if (key.starts_with("state/")) {
     apply_state(record, offset);
@@ -190,6 +195,8 @@ void Journal::apply(const codec::Record& record, std::int64_t offset) {
     content_.failover_note = parse_failover_note(record.value);
   } else if (key == inquiry_key) {
     content_.inquiry = record.value.substr(0, 16);
+  } else if (key == bounds_inquiry_key) {
+    content_.bounds_inquiry = record.value.substr(0, 16);
   }
 }
 
@@ -242,8 +249,10 @@ std::optional<std::string> Journal::find(const Blob& blob) const {
 // An instance that cannot be understood may still forward, so it has to keep a switch from going on.
 const Member& Journal::Heartbeat::member(const std::string& key) const {
   if (!parsed)
-    parsed = std::make_unique<const Member>(parse_member(text).value_or(
-        Member{.id = key, .name = key, .problems = {"its heartbeat is damaged or from a later release"}}));
+    parsed = std::make_unique<const Member>(
+        parse_member(text).value_or(Member{.id = key.substr(member_prefix.size()),
+                                           .name = key,
+                                           .problems = {"its heartbeat is damaged or from a later release"}}));
   return *parsed;
 }
 
@@ -270,22 +279,29 @@ void Journal::note_outage() {
   for (auto& entry : content_.members) entry.second.read_at = scheduler_.uptime();
 }
 
+std::map<std::string, std::string> Journal::instance_names() const {
+  std::map<std::string, std::string> names;
+  for (const auto& [key, heartbeat] : content_.members)
+    if (const auto& member = heartbeat.member(key); member.is_instance) names[member.id] = member.name;
+  return names;
+}
+
 std::vector<std::string> Journal::garbage() const {
-  constexpr auto age = idle_lease + takeover_silence;
   std::vector<std::string> keys;
   if (!read_at_ || !content_.state) return keys;
   for (const auto& [key, heartbeat] : content_.members)
-    if (silence_of(heartbeat) > age) keys.push_back(key);
+    if (silence_of(heartbeat) > gone_silence && !heartbeat.member(key).is_instance) keys.push_back(key);
 
   // A blob for a later term may be waiting for the state that names it, and a new one for its reader.
   const auto& state = *content_.state;
-  const std::array needed{state.tables, state.attempt.fence, state.attempt.earlier_fence, state.attempt.members,
-                          state.attempt.standby_transactions};
+  std::vector needed{state.tables, state.attempt.fence, state.attempt.earlier_fence, state.attempt.members,
+                     state.attempt.standby_transactions};
+  for (const auto& entry : content_.bounds_reports) needed.emplace_back(entry.second.bounds);
   for (const auto& entry : content_.chunks) {
     const auto& key = entry.first;
     const auto is_part_of = [&](const std::optional<Blob>& blob) { return blob && key.starts_with(prefix_of(*blob)); };
     const auto term = std::strtol(key.c_str() + blob_prefix.size(), nullptr, 10);
-    if (term <= state.rank.term.value && *read_at_ - entry.second.read_at > age &&
+    if (term <= state.rank.term.value && *read_at_ - entry.second.read_at > gone_silence &&
         std::ranges::none_of(needed, is_part_of))
       keys.push_back(key);
   }
@@ -326,7 +342,7 @@ Async<> Journal::propose(State state) {
 }
 
 Async<> Journal::announce(Member member) {
-  return append({entry(key_of(member), serialize(member))});
+  return append({entry(member_key(member.id), serialize(member))});
 }
 
 Async<> Journal::record(const Pairing& pairing) {
@@ -337,8 +353,25 @@ Async<> Journal::record(const FailoverNote& note) {
   return append({entry(failover_key, serialize(note))});
 }
 
+Async<> Journal::record(BoundsReport report, OffsetBounds bounds) {
+  const auto content = serialize(bounds);
+  // The random part keeps the chunks of an equal report from being taken for those that are about to be erased.
+  report.bounds = describe_blob(report.term, fmt::format("bounds-{:08x}", scheduler_.random()), content);
+  co_await store(report.bounds, content);
+  auto appending = append({entry(bounds_key(report.id), serialize(report))});
+  co_await appending;
+}
+
 Async<> Journal::inquire() {
-  return append({entry(inquiry_key, fmt::format("{:08x}{:08x}", scheduler_.random(), scheduler_.random()))});
+  return inquire(inquiry_key);
+}
+
+Async<> Journal::inquire_bounds() {
+  return inquire(bounds_inquiry_key);
+}
+
+Async<> Journal::inquire(const char* key) {
+  return append({entry(key, fmt::format("{:08x}{:08x}", scheduler_.random(), scheduler_.random()))});
 }
 
 Async<> Journal::update_settings() {

@@ -8,6 +8,7 @@
 #include "proxy/base/coalesced.hpp"
 #include "proxy/jobs/copy/records/internal_topic.hpp"
 #include "proxy/jobs/switching/journal/ownership.hpp"
+#include "proxy/relay/filters/switch/offset_bounds.hpp"
 
 namespace proxy::switching {
 
@@ -40,6 +41,9 @@ class Journal {
   Async<> record(const FailoverNote& note);
   // Asks the instances for their reports.
   Async<> inquire();
+  // Asks them for their bounds, which they store in the journal that asks.
+  Async<> inquire_bounds();
+  Async<> record(BoundsReport report, OffsetBounds bounds);
   Async<> erase(std::vector<std::string> keys);
   // Writes the chunks that are missing.
   Async<> store(Blob blob, std::string content);
@@ -59,6 +63,9 @@ class Journal {
   const std::optional<State>& state() const { return content_.state; }
   const std::optional<Pairing>& pairing() const { return content_.pairing; }
   const std::string& inquiry() const { return content_.inquiry; }
+  const std::string& bounds_inquiry() const { return content_.bounds_inquiry; }
+  // By the instance's id.
+  const std::map<std::string, BoundsReport>& bounds_reports() const { return content_.bounds_reports; }
   const std::optional<FailoverNote>& failover_note() const { return content_.failover_note; }
   bool is_damaged() const { return !content_.damage.empty(); }
   const mapping::TopicId& topic_id() const { return content_.topic_id; }
@@ -72,12 +79,20 @@ class Journal {
   std::vector<Member> lease_holders() const;
   // The cluster has said that the topic takes no writes. Instances renew their leases on that, so silence counts anew.
   void note_outage();
-  // The keys of members that are long gone, and of blobs that no state needs any more.
+  // The names of all instances that have not left, by id, however long they have been silent.
+  std::map<std::string, std::string> instance_names() const;
+  // The keys of commands that are long gone, and of blobs that nothing needs any more. Departures removes the keys of
+  // instances.
   std::vector<std::string> garbage() const;
 
-  static std::string key_of(const Member& member) { return "member/" + member.id; }
+  // After this silence no lease of a member runs any more.
+  static constexpr std::chrono::seconds gone_silence = idle_lease + takeover_silence;
+  static std::string member_key(const std::string& id) { return std::string(member_prefix) + id; }
+  static std::string bounds_key(const std::string& id) { return std::string(bounds_prefix) + id; }
 
  private:
+  static constexpr std::string_view member_prefix = "member/", bounds_prefix = "bounds/";
+
   struct Heartbeat {
     std::string text;  // it is parsed when it is needed, because a journal that is not compacted has millions
     Scheduler::Duration read_at;
@@ -99,7 +114,8 @@ class Journal {
     std::shared_ptr<const MovedTopics> moved_topics = {};  // only without a state
     Scheduler::Duration moved_topics_read_at = {};
     std::optional<FailoverNote> failover_note = {};
-    std::string inquiry = {};
+    std::string inquiry = {}, bounds_inquiry = {};
+    std::map<std::string, BoundsReport> bounds_reports = {};
     std::map<std::string, Heartbeat> members = {};
     std::map<std::string, Chunk> chunks = {};
     std::string damage = {};  // empty unless a record cannot be understood
@@ -110,6 +126,7 @@ class Journal {
   Async<> read_moved_topics();
   Async<> read_from(kafka::Leader leader);
   Async<std::optional<kafka::Leader>> find_leader();
+  Async<> inquire(const char* key);
   Async<> append(std::vector<codec::Record> records);
   void apply(const codec::Record& record, std::int64_t offset);
   void apply_state(const codec::Record& record, std::int64_t offset);

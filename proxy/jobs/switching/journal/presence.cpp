@@ -127,7 +127,7 @@ Scheduler::Duration Presence::lease_end() {
 }
 
 Async<> Presence::leave() {
-  const std::vector keys{Journal::key_of(describe_())};
+  const std::vector keys{Journal::member_key(describe_().id)};
   std::vector<Async<std::string>> pending;
   for (auto& link : links_) {
     link.task = {};

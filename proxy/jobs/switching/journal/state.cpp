@@ -120,6 +120,7 @@ State failed_over(const State& state, Attempt attempt) {
   if (state.attempt.from == attempt.to) attempt.earlier_fence = state.attempt.fence;
   next.attempt = std::move(attempt);
   next.attempt.is_failover = true;
+  next.attempt.gaps = Gaps{state.rank.term};
   next = next_term(std::move(next), failover_term(state));
   // A cluster that is given up after its promotion has no topics that `reverse` could convert.
   if (retreats) next.former.clear();
@@ -131,7 +132,8 @@ Gate gate_of(const State& state) {
   switch (state.phase) {
     case Phase::prepare: return Gate::alert;
     case Phase::settle: return Gate::settling;
-    case Phase::open: return state.attempt.is_failover ? Gate::quiet : Gate::alert;
+    case Phase::open:
+      return state.has_open_gaps() ? Gate::holding : state.attempt.is_failover ? Gate::quiet : Gate::alert;
     case Phase::drain: return Gate::draining;
     case Phase::hold: return Gate::holding;
     case Phase::commit:

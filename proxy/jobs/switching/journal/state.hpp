@@ -33,16 +33,9 @@ inline constexpr std::chrono::seconds member_heartbeat_time{6};
 // After this silence a member's changes have arrived or are lost, and another member takes its work over.
 inline constexpr std::chrono::seconds takeover_silence{5};
 
-// After the clients have moved, their groups rebalance this much later. A Java consumer validates its positions at a
-// new leader in its next poll, and leaves them out of its automatic commit until that has ended. One that polls less
-// often than it commits, by default every 5 s, has committed before.
-constexpr std::chrono::milliseconds validation_time(std::chrono::milliseconds settle) {
-  return std::min<std::chrono::milliseconds>(settle, std::chrono::seconds(5)) + std::chrono::seconds(2);
-}
-
 // After the clients have moved, a group waits this long for a member that sends heartbeats. Java needs a few polls.
 constexpr std::chrono::milliseconds rejoin_time(std::chrono::milliseconds settle) {
-  return validation_time(settle) + std::chrono::seconds(15) + 2 * settle;
+  return std::chrono::seconds(15) + 2 * settle;
 }
 
 enum class Phase {
@@ -87,7 +80,6 @@ struct GroupPlan {
   std::set<std::uint64_t> revoking = {};  // see GroupOrders
   std::chrono::milliseconds settle = {};  // the command's --settle
   std::set<std::uint64_t> awaited = {};   // from `commit` on; see GroupOrders
-  bool is_rebalance_due = false;          // from validation_time() after the move on
   bool operator==(const GroupPlan&) const = default;
 };
 
@@ -100,6 +92,17 @@ struct ObsoleteCopy {
 };
 
 using ObsoleteCopies = std::map<std::string, ObsoleteCopy>;  // by name
+
+// The offsets that the lost cluster has handed out, and that the new one has not reached. The clients of a failover are
+// held until markers fill them.
+struct Gaps {
+  mapping::Term since;  // the term that the failover has ended
+  bool are_open = true;
+  // Where consumers can skip records all the same.
+  std::set<std::string> unknown_instances = {}, unfilled_topics = {};
+
+  bool operator==(const Gaps&) const = default;
+};
 
 // The current or the last run of `switch`.
 struct Attempt {
@@ -121,6 +124,7 @@ struct Attempt {
   bool stops_copying = false;                 // in `hold`, once the copies are level
   std::set<std::string> fenced_topics = {};   // with `may_be_fenced`. Empty: all
   std::optional<Blob> standby_transactions = {};  // how the standby's transactional ids were once the attempt had ended
+  std::optional<Gaps> gaps = {};                  // of a failover, unless release 0.10 has written the state
 
   bool operator==(const Attempt&) const = default;
 };
@@ -149,6 +153,7 @@ struct State {
 
   bool has_deployment_of(const State& other) const;
   bool is_undecided() const { return phase >= Phase::prepare && phase <= Phase::hold; }
+  bool has_open_gaps() const { return attempt.gaps && attempt.gaps->are_open; }
   bool is_between_switches() const { return phase == Phase::idle || phase == Phase::cleanup; }
   bool operator==(const State&) const = default;
 };
@@ -184,8 +189,26 @@ struct Member {
 
   bool is_retired = false;  // it serves only the connections from before a reload
   LoginReport logins = {};
+  bool keeps_bounds = false;  // an instance of release 0.10 does not
 
   bool operator==(const Member&) const = default;
+};
+
+// An instance's OffsetBounds, in the journal of the cluster that a failover would lead to.
+struct BoundsReport {
+  // The id of the report that stands for all instances that had ended before it was made.
+  static constexpr std::string_view ended_instances = "ended";
+
+  std::string id;      // of the instance
+  mapping::Term term;  // in which it has handed those offsets out
+  Blob bounds = {};
+  std::string inquiry = {};         // that it answers
+  mapping::Term final_before = {};  // the instance no longer serves an earlier term
+  bool has_ended = false;
+  // The names of the instances that it has last seen in the other journal, by id. Nothing: it has never read that.
+  std::optional<std::map<std::string, std::string>> peers = {};
+
+  bool operator==(const BoundsReport&) const = default;
 };
 
 // The clusters of a deployment, as its file named them when all had last responded.

@@ -23,6 +23,17 @@ void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
                   "an instance sees too many producers or group members to tell whether one bypasses the proxy");
 }
 
+void judge_acknowledgements(const ClientFacts& clients, cutover::Report& report) {
+  std::map<std::string, std::set<std::string>> topics;  // by client id
+  for (const auto& use : clients.seen.unacknowledged) topics[use.user].insert(use.name);
+  for (const auto& [id, names] : topics)
+    report.refuse(
+        found::unacknowledged, {id.empty() ? "without an id" : id},
+        "writes to " + list_of(names) + " with acks=0, so the records that it sends during the pause are lost",
+        "Set acks=all, which is RequiredAcks: kafka.RequireAll in kafka-go, or stop it. The instances "
+        "remember such a write for up to ten minutes");
+}
+
 }  // namespace
 
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report) {
@@ -31,6 +42,11 @@ void judge_instances(const std::vector<Member>& instances, const config::Mirror&
       report.refuse(found::selection, {instance.name},
                     "its `switch.topics` or `switch.exclude` differ from this file's, and its clients would move too",
                     "Give all instances the same file: a pair of clusters can have only one deployment");
+    if (!instance.keeps_bounds)
+      report.refuse(found::old_release, {instance.name},
+                    "it runs release 0.10, so Java groups can read records again in a switch, and consumers can skip "
+                    "records after a failover",
+                    "Upgrade it");
   }
 }
 
@@ -56,6 +72,7 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
     report.refuse(found::unanswered, {}, "instance " + list_of(clients.silent) + " has not reported its clients",
                   "Its log says why. Repeat the command, or restart it");
   judge_bypass(clients, report);
+  judge_acknowledgements(clients, report);
   judge_routes(clients.instances, report);
 }
 

@@ -42,6 +42,8 @@ struct ClientReport {
   std::set<std::int64_t> connected_producers = {};              // the last producer id of each open connection
   // By topic: the producers that the brokers have seen writing, through the proxy or not.
   std::map<std::string, std::set<std::int64_t>> writers = {};
+  std::set<ClientUse> unacknowledged = {};    // the last minutes' writes with acks=0, with client ids for their users
+  std::set<std::string> marker_readers = {};  // the ids of connected clients that take markers for records
 
   void merge(ClientReport other) {
     members.merge(other.members);
@@ -54,6 +56,8 @@ struct ClientReport {
     request_size_max = std::max(request_size_max, other.request_size_max);
     connected_producers.merge(other.connected_producers);
     for (auto& [topic, ids] : other.writers) writers[topic].merge(ids);
+    unacknowledged.merge(other.unacknowledged);
+    marker_readers.merge(other.marker_readers);
   }
   bool operator==(const ClientReport&) const = default;
 };

@@ -66,6 +66,7 @@ ClientReport ClientUsage::report() const {
   report.merge(previous_);
   for (const auto* connection : connections_) {
     report.request_size_max = std::max(report.request_size_max, connection->request_size_max_);
+    if (connection->reads_markers_) report.marker_readers.insert(connection->client_id_);
     if (const auto producer = connection->producer_.load(std::memory_order_relaxed); producer >= 0)
       report.connected_producers.insert(producer);
     for (std::size_t key = 0; key < connection->lowest_versions_.size(); ++key) {
@@ -103,6 +104,7 @@ void ConnectionUsage::note_request(std::span<std::byte> bytes, std::string_view 
   constexpr std::size_t client_id_size_max = 64;
   const auto head = codec::load<codec::RequestHead>(bytes);
   const auto sender = codec::peek_sender(bytes);
+  if (head.api_key == codec::api("ApiVersions")) note_software(bytes);
   if (head.api_key == codec::api("SaslHandshake")) user_ = ClientUse::unknown_user;
   if (head.api_key == codec::api("SaslAuthenticate")) note_login(bytes, mechanism);
   if (sender.session_timeout_ms > 0) {
@@ -125,6 +127,12 @@ void ConnectionUsage::note_request(std::span<std::byte> bytes, std::string_view 
   const std::lock_guard lock(usage_.mutex_);
   lowest_versions_[key] = static_cast<std::int8_t>(version);
   if (client_id_.empty()) client_id_ = sender.client_id.substr(0, client_id_size_max);
+  // kafka-go states no software name, but has its own in its default client id.
+  if (head.api_key == codec::api("Fetch")) reads_markers_ = sender.client_id.contains("segmentio/kafka-go");
+}
+
+void ConnectionUsage::note_software(std::span<std::byte> bytes) {
+  if (const auto name = codec::peek_software(bytes); !name.empty()) is_java_ = name == "apache-kafka-java";
 }
 
 // The name is noted before the broker has checked the login. It is reported only together with a later request, which
@@ -135,10 +143,13 @@ void ConnectionUsage::note_login(std::span<std::byte> bytes, std::string_view me
 }
 
 bool ConnectionUsage::is_new_use(ClientUse::Kind kind, std::string_view name) {
+  return is_new_use(std::hash<std::string_view>()(name) + static_cast<std::uint64_t>(kind));
+}
+
+bool ConnectionUsage::is_new_use(std::uint64_t hash) {
   constexpr std::size_t uses_max = 4096;
   if (const auto period = usage_.period_.load(std::memory_order_relaxed); std::exchange(uses_period_, period) != period)
     uses_.clear();
-  const auto hash = std::hash<std::string_view>()(name) + static_cast<std::uint64_t>(kind);
   const auto at = std::ranges::lower_bound(uses_, hash);
   if (at != uses_.end() && *at == hash) return false;
   if (uses_.size() < uses_max) uses_.insert(at, hash);
@@ -158,6 +169,13 @@ void ConnectionUsage::note_written_topic(const mapping::TopicId& client_id) {
   constexpr auto kind = ClientUse::Kind::write_topic_id;
   if (is_new_use(kind, {reinterpret_cast<const char*>(client_id.bytes.data()), client_id.bytes.size()}))
     usage_.note(&ClientReport::uses, ClientUse{user_, kind, client_id.text()});
+}
+
+void ConnectionUsage::note_unacknowledged(const BatchPlace& place) {
+  using enum ClientUse::Kind;
+  if (is_new_use(~place.key.topic))
+    usage_.note(&ClientReport::unacknowledged,
+                ClientUse{client_id_, place.topic_id ? write_topic_id : write_topic, place.topic()});
 }
 
 void ConnectionUsage::note_producer(mapping::ProducerId broker_id) {

@@ -12,6 +12,7 @@
 #include <vector>
 #include "mapping/producer_id.hpp"
 #include "mapping/topic_id.hpp"
+#include "proxy/relay/filters/batch_place.hpp"
 #include "proxy/relay/filters/switch/client_report.hpp"
 
 namespace proxy {
@@ -67,9 +68,13 @@ class ConnectionUsage {
 
   // The first bytes of a frame, at least its head. `mechanism` is that of the last SaslHandshake request.
   void note_request(std::span<std::byte> bytes, std::string_view mechanism);
+  // Of an ApiVersions request, as note_request() does it.
+  void note_software(std::span<std::byte> bytes);
+  bool is_java() const { return is_java_; }
   void name_user(const std::string& user) { user_ = ClientUse::identified(user); }
   void note_written_topic(std::string_view name);
   void note_written_topic(const mapping::TopicId& client_id);
+  void note_unacknowledged(const BatchPlace& place);
   void note_producer(mapping::ProducerId broker_id);
   static constexpr std::uint64_t nobody = 0;
   void note_held(std::uint64_t member) { held_member_.store(member, std::memory_order_relaxed); }
@@ -84,15 +89,18 @@ class ConnectionUsage {
 
   void note_login(std::span<std::byte> bytes, std::string_view mechanism);
   // Whether this connection has not noted it in this period.
+  bool is_new_use(std::uint64_t hash);
   bool is_new_use(ClientUse::Kind kind, std::string_view name);
   void note_use(ClientUse::Kind kind, std::string_view name);
 
   ClientUsage& usage_;
   std::list<const ConnectionUsage*>::iterator place_;
-  // Other threads read these three under the lock.
+  // Other threads read these four under the lock.
   std::array<std::int8_t, 96> lowest_versions_;  // by API key
   std::string client_id_;
   std::int32_t request_size_max_ = 0;
+  bool reads_markers_ = false;
+  bool is_java_ = false;
   std::atomic<std::uint64_t> held_member_ = nobody;
   std::atomic<std::int64_t> producer_ = mapping::no_producer_id.value;  // the last one
   std::int64_t producer_period_ = -1, uses_period_ = -1;                // in which these were noted

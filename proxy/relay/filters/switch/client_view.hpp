@@ -9,6 +9,7 @@
 #include "mapping/translation.hpp"
 #include "proxy/kafka/client/types.hpp"
 #include "proxy/relay/filters/switch/first_batches.hpp"
+#include "proxy/relay/filters/switch/offset_bounds.hpp"
 
 namespace proxy {
 
@@ -24,6 +25,7 @@ struct ClientView {
   mapping::TopicId journal_id = {};
   std::shared_ptr<FirstBatches> first_batches = {};  // null: the last switch is too long ago to matter to a batch
   std::set<std::string, std::less<>> obsolete_topics = {};  // they hold records that were deleted before the switch
+  std::shared_ptr<SharedBounds> bounds = std::make_shared<SharedBounds>();
 
   bool is_recent() const { return first_batches && !first_batches->has_ended(); }
 

@@ -49,9 +49,7 @@ struct GroupOrders {
   std::set<std::uint64_t> late_members = {};
   // The groups of the newer protocols that are still carried. Their members keep their ids when they join again.
   std::set<std::uint64_t> awaited_groups = {};
-  // False just after the move: carried members consume at the new cluster without a rebalance, because a Java consumer
-  // leaves a position out of its commit while it validates it at the new leader. See validation_time().
-  bool is_rebalance_due = true;
+  bool is_handing_over = false;  // the clients have moved in a planned switch, and their groups rejoin
 
   bool operator==(const GroupOrders&) const = default;
 };

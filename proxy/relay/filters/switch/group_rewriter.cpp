@@ -99,7 +99,6 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
   const auto sender = codec::peek_sender(frame);
   const auto group = member_hash(sender.group_id), member = member_hash(sender.member_id);
   groups::Request request{.standing = standing_of(group, member), .group = group, .member = member};
-  if (setup_.groups != nullptr) request.is_rebalance_due = setup_.groups->is_rebalance_due;
   const bool is_awaited = request.standing == groups::Standing::awaited;
   if (setup_.gate != Gate::open) usage_.note_heard(member);
   if (is_modern_heartbeat(api_key)) {
@@ -171,10 +170,8 @@ codec::ErrorCode GroupRewriter::edit_heartbeat(const PendingResponse& pending, W
     read->set_error_code(codec::Code::coordinator_load_in_progress);
   } else if (carried != nullptr && carried->members.at(request.member).epoch >= request.heartbeat.member_epoch) {
     const auto& own = carried->members.at(request.member);
-    const auto endpoint_epoch =
-        request.is_rebalance_due ? groups::emptied_endpoint_epoch : request.heartbeat.endpoint_epoch;
-    response.replace(read->accepted(
-        {own.id, own.epoch, groups::alert_heartbeat_interval_ms, endpoint_epoch, request.is_rebalance_due}));
+    response.replace(
+        read->accepted({own.id, own.epoch, groups::alert_heartbeat_interval_ms, groups::emptied_endpoint_epoch}));
   } else if (request.heartbeat.member_epoch != 0) {
     read->set_error_code(groups::member_heartbeat_error(has_switched_, request.heartbeat, code));
   } else if (may_have_placeholder(request.group)) {

@@ -23,7 +23,6 @@ struct Request {
   codec::HeartbeatRequest heartbeat = {};  // of the consumer and streams protocols
   Standing standing = Standing::ordinary;
   std::uint64_t group = 0, member = 0;  // see member_hash()
-  bool is_rebalance_due = true;         // see GroupOrders
   bool is_join_deferred = false;        // the proxy has replaced epoch 0, so that the coordinator refuses the join
 };
 
@@ -67,7 +66,6 @@ constexpr Code member_error(Standing standing, Code code) {
 
 constexpr Code heartbeat_error(Gate gate, const Request& request, Code code) {
   if (code == Code::none && is_rebalancing(gate, request.standing)) return Code::rebalance_in_progress;
-  if (request.standing == Standing::carried && !request.is_rebalance_due && is_stale(code)) return Code::none;
   return member_error(request.standing, code);
 }
 
@@ -86,8 +84,7 @@ constexpr Code transactional_commit_error(Code code) {
 // ---- The consumer and streams protocols
 
 // Whether the proxy replaces the error of a coordinator that does not know the member with a successful heartbeat
-// response. Once the rebalance is due, that response has an empty assignment, so an awaited member commits and gives up
-// its partitions as in any rebalance.
+// response. That has an empty assignment, so an awaited member commits and gives up its partitions as in any rebalance.
 // A late member has lost its partitions already, but gets that response too. After the error, one without a rebalance
 // listener would rejoin while it still processes old records, and commit their offsets with its new epoch.
 constexpr bool stands_in(const Request& request, Code code) {

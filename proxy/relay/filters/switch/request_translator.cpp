@@ -122,6 +122,7 @@ void RequestTranslator::translate_epoch(const codec::Walker::Step& step, const B
 
 bool RequestTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
   if (is_closed_) refuse_batch(batch, place.key, request_->expects_response, setup_.in_flight);
+  if (!request_->expects_response) connection_.note_unacknowledged(place);
   find_producer({batch.producer_id});
   if (mapping::mark::is_on(producer_.marked_id)) connection_.note_producer(mapping::mark::cleared(producer_.marked_id));
   if (producer_.has_moved && batch.base_sequence >= 0) continue_sequence(batch, place);

@@ -15,7 +15,19 @@ codec::Roles ResponseTranslator::begin(const codec::Api& api, const PendingRespo
   pending_ = &pending;
   error_code_ = Code::none;
   if (api.response == &codec::sasl_handshake::response) return {codec::Role::error_code};
-  return term_ == mapping::Term{} ? codec::Roles() : roles_after_a_switch(api);
+  const auto translated = term_ == mapping::Term{} ? codec::Roles() : roles_after_a_switch(api);
+  if (api.response != &codec::fetch::response && api.response != &codec::list_offsets::response) return translated;
+  using enum codec::Role;
+  return translated | codec::Roles{topic_name, topic_id, partition, high_watermark};
+}
+
+// A Java consumer validates its positions when it learns a new leader epoch, and leaves them out of its automatic
+// commit meanwhile. In the rebalance of a planned switch, its group would then read those records again, although such
+// a switch truncates nothing. Other clients keep their epochs: librdkafka 2.1 to 2.6.0 ignores a leader without one.
+bool ResponseTranslator::hides_leader_epochs() const {
+  return setup_.groups != nullptr && setup_.groups->is_handing_over && connection_.is_java() &&
+         (pending_->api_key == codec::metadata::response.api_key ||
+          pending_->api_key == codec::fetch::response.api_key);
 }
 
 codec::Roles ResponseTranslator::roles_after_a_switch(const codec::Api& api) const {
@@ -58,6 +70,7 @@ bool ResponseTranslator::on_field(const codec::Walker::Step& step, const BatchPl
     return is_asked ? find_carried(place) : nullptr;
   };
   switch (step.role) {
+    case codec::Role::high_watermark: bounds_.raise(place, codec::load<big_int64_t>(step.value)); break;
     case codec::Role::error_code:
       error_code_ = translate_error(codec::load_code(step.value), place);
       codec::store_code(step.value, error_code_);
@@ -66,7 +79,8 @@ bool ResponseTranslator::on_field(const codec::Walker::Step& step, const BatchPl
       std::ranges::copy(view_.translation->to_client(*place.topic_id).bytes, step.value.begin());
       break;
     case codec::Role::leader_epoch: {
-      const auto epoch = mapping::term::client_epoch(codec::load<big_int32_t>(step.value), term_);
+      const auto epoch =
+          hides_leader_epochs() ? -1 : mapping::term::client_epoch(codec::load<big_int32_t>(step.value), term_);
       codec::store(step.value, big_int32_t(former_epoch() != nullptr ? mapping::term::first_epoch(term_) - 1 : epoch));
       break;
     }

@@ -57,8 +57,15 @@ class RequestTranslator final : public RequestRewriter {
 
 class ResponseTranslator final : public ResponseRewriter {
  public:
-  ResponseTranslator(const ClientView& view, ClientUsage& usage, const RequestTranslator& requests)
-      : view_(view), term_(view.translation->term()), usage_(usage), requests_(requests) {}
+  ResponseTranslator(const StreamSetup& setup, const ClientView& view, ClientUsage& usage,
+                     const ConnectionUsage& connection, const RequestTranslator& requests)
+      : setup_(setup),
+        view_(view),
+        term_(view.translation->term()),
+        usage_(usage),
+        connection_(connection),
+        requests_(requests),
+        bounds_(*view.bounds, *view.translation) {}
 
   codec::Roles begin(const codec::Api& api, const PendingResponse& pending) override;
   bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
@@ -69,11 +76,15 @@ class ResponseTranslator final : public ResponseRewriter {
   codec::Roles roles_after_a_switch(const codec::Api& api) const;
   codec::Code translate_error(codec::Code code, const BatchPlace& place);
   const CarriedPartition* find_carried(const BatchPlace& place) const;
+  bool hides_leader_epochs() const;
 
+  const StreamSetup& setup_;
   const ClientView& view_;
   const mapping::Term term_;
   ClientUsage& usage_;
+  const ConnectionUsage& connection_;
   const RequestTranslator& requests_;
+  ConnectionBounds bounds_;
   const PendingResponse* pending_ = nullptr;
   codec::Code error_code_ = codec::Code::none;  // the last one
 };

@@ -46,9 +46,6 @@ public class Members extends Thread implements ConsumerRebalanceListener {
         "max.poll.records", 10));
     if (protocol.equals("consumer")) settings.put("group.protocol", protocol);
     else settings.put("session.timeout.ms", sessionMs);
-    // As docs/limits/switch.md advises. A group's leader that rebootstraps sees its topics vanish, and rejoins at once.
-    // Its automatic commit then leaves out the positions that it is validating.
-    if (!commitsManually && !protocol.equals("consumer")) settings.put("metadata.recovery.strategy", "none");
     if (group.endsWith("-impatient")) settings.put("max.poll.interval.ms", 8000);
     if (protocol.equals("static")) settings.put("group.instance.id", name);
     if (protocol.equals("cooperative")) {

@@ -51,6 +51,40 @@ class IdempotentApplication final : public Application {
   Async<> running_;
 };
 
+// Keeps its positions at the high watermarks that it has seen, like aiokafka.
+class Reader final : public Application {
+ public:
+  Reader(Environment& environment, const Workload& workload, bool uses_topic_ids)
+      : environment_(environment),
+        partitions_(workload.partitions),
+        uses_topic_ids_(uses_topic_ids),
+        client_(environment.world.clock, environment.dial, topic_name),
+        running_(run()) {}
+
+ private:
+  Async<> run() {
+    for (std::int32_t partition = 0;; partition = (partition + 1) % partitions_) {
+      co_await environment_.pace.pause();
+      const auto leader = client_.leader(partition);
+      if (!leader) continue;
+      const auto id = uses_topic_ids_ ? std::optional(client_.topic_id()) : std::nullopt;
+      auto calling = client_.call(leader, wire::fetch_request({topic_name, partition}, id));
+      const auto response = co_await calling;
+      if (!response || (*response)["Responses"].elements.empty()) continue;
+      const auto end = (*response)["Responses"].elements.at(0)["Partitions"].elements.at(0)["HighWatermark"].number;
+      if (end < 0) client_.request_metadata();
+      has_progressed |= end >= 0;
+      environment_.oracle.note_handed_out(partition, end);
+    }
+  }
+
+  Environment& environment_;
+  std::int32_t partitions_;
+  bool uses_topic_ids_;
+  NetworkClient client_;
+  Async<> running_;
+};
+
 // Commits small transactions, and starts a new producer after a fatal error.
 class TransactionalApplication final : public Application {
  public:
@@ -172,6 +206,8 @@ std::vector<std::unique_ptr<Application>> start_applications(Environment& enviro
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "pay", Release::java_3_9));
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "ship", Release::java_4));
   }
+  for (const bool uses_topic_ids : {false, true})
+    if (workload.has_readers) all.push_back(std::make_unique<Reader>(environment, workload, uses_topic_ids));
   for (int number = 1; number <= workload.idempotent_producers; ++number)
     all.push_back(std::make_unique<IdempotentApplication>(environment, workload, number));
   return all;

@@ -13,6 +13,7 @@ struct Workload {
   bool has_groups = false;          // see start_groups()
   bool has_pinned_members = false;  // the two members of each group connect to different instances
   bool has_churn = false;           // further members come and go
+  bool has_readers = false;         // they stay at the ends of the partitions, and never notice a truncation
   bool has_skew = false;            // each process has another date
 };
 

@@ -87,12 +87,16 @@ void Deployment::kill_instance(std::size_t index) {
   instances.at(index).reset();
 }
 
-void Deployment::restart_instance(std::size_t index) {
+void Deployment::replace_instance(std::size_t index) {
   auto former = std::move(instances.at(index));
   if (cut_connections_) cut_connections_->erase(former.get());
   clock.run(former->stop());
   former.reset();
   start_instance(index);
+}
+
+void Deployment::restart_instance(std::size_t index) {
+  replace_instance(index);
   if (!run_until([&] { return instances.at(index)->has_started(); }, 1min)) oracle.report("an instance does not start");
 }
 
@@ -139,6 +143,7 @@ std::optional<Service> Deployment::service() {
 std::unique_ptr<SwitchProcess> Deployment::begin(SwitchVerb verb, std::size_t target) {
   if (verb == SwitchVerb::failover) {
     oracle.begin_failover(*sites.at(target), term_);
+    if (options.accepted.contains("stop_consumers")) oracle.excuse_reused_offsets();
     for (auto& entry : environment_.ledgers) entry.second.fail_over(*sites.at(target));
   }
   return std::make_unique<SwitchProcess>(*this, file_of_host(), verb, target, options);

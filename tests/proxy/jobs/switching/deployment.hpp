@@ -22,6 +22,7 @@ class Deployment : public World {
   void kill_instance(std::size_t index);
   // Stops it as a rollout does, and starts it again.
   void restart_instance(std::size_t index);
+  void replace_instance(std::size_t index);  // without waiting for the new one
   std::unique_ptr<SwitchProcess> begin(SwitchVerb verb, std::size_t target = 0);
   Outcome finish(const SwitchProcess& command);
   Outcome command(SwitchVerb verb, std::size_t target = 0) { return finish(*begin(verb, target)); }

@@ -155,7 +155,7 @@ TEST_CASE("a copy of the journal that release 0.3 has made gets the deployment's
   append(world, world.b, proxy::switch_journal_name, "state/0/0/0", switching::serialize(copy));
   world.start_instance(0);
   expect_clients_at(world, 0);
-  world.run_for(10s);
+  world.run_for(70s);
   world.a.stop();
   expect_command(world, 0, SwitchVerb::failover, 1);
   expect_clients_at(world, 1);

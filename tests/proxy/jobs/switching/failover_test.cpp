@@ -26,7 +26,7 @@ TEST_CASE("a failover needs only the standby, and the former cluster is fenced w
   expect_clients_at(world, 0);
 }
 
-TEST_CASE("a switch's failover says which consumers must stop, and rewinds none past the copied records") {
+TEST_CASE("a failover without an instance says which consumers must stop, and rewinds none past the copied records") {
   Deployment world;
   world.a.create_topic("clicks", 1, 1);
   for (int i = 0; i < 5; ++i) append(world, world.a, "clicks", "key", "old");
@@ -35,6 +35,11 @@ TEST_CASE("a switch's failover says which consumers must stop, and rewinds none 
   const std::size_t target = GENERATE(1U, 0U);
   if (target == 0) expect_command(world, 0, SwitchVerb::move, 1);
   world.sites.at(1 - target)->stop();
+  world.kill_instance(1);
+  CHECK_THAT(expect_problem(world, "stop_consumers", SwitchVerb::failover, target),
+             mentions("instance instance-") && mentions("aiokafka") && mentions("--accept stop_consumers"));
+  CHECK(world.active() != target);
+  world.options.accepted = {"stop_consumers"};
   const auto fail_over = [&] {
     const auto outcome = world.command(SwitchVerb::failover, target);
     CHECK(outcome.exit_code == 0);
@@ -42,13 +47,15 @@ TEST_CASE("a switch's failover says which consumers must stop, and rewinds none 
     for (const auto& finding : outcome.report.findings.all()) text += finding.text() + '\n';
     return text;
   };
-  CHECK_THAT(fail_over(), mentions("stop every consumer that neither") && !mentions("DNS") &&
+  CHECK_THAT(fail_over(), mentions("every consumer that neither") && !mentions("DNS") &&
                               mentions("' clicks,0,2 > positions.csv") && mentions("--group='slow one' "));
 
   auto& active = *world.sites.at(target);
   for (int i = 0; i < 9; ++i) append(world, active, "clicks", "key", "new");
   active.commit("slow one", {"clicks", 0}, 12);
-  CHECK_THAT(fail_over(), mentions("' clicks,0,5 > positions.csv") && !mentions("stop every consumer"));
+  CHECK_THAT(fail_over(), mentions("' clicks,0,5 > positions.csv"));
+  world.options.accepted.clear();
+  expect_problem(world, "stop_consumers", SwitchVerb::failover, target);
 }
 
 TEST_CASE("a failover does not fail for an instance's problem that has ended while it ran") {
@@ -165,6 +172,7 @@ TEST_CASE("a partition without a leader holds up only its own promotion, which t
   const auto node = world.b.leader({"single", 0});
   world.a.stop();
   world.b.stop_broker(node);
+  world.options.accepted = {"stop_consumers"};  // see gaps_test.cpp
   const auto began_at = world.clock.now();
   CHECK_THAT(expect_problem(world, "unfinished", SwitchVerb::failover, 1), mentions("topic single:"));
   CHECK(world.clock.now() < began_at + 1min);
@@ -183,6 +191,7 @@ TEST_CASE("an instance that returns together with the lost cluster waits for the
   world.kill_instance(0);
   world.kill_instance(1);
   world.a.stop();
+  world.options.accepted = {"stop_consumers"};
   expect_command(world, 0, SwitchVerb::failover, 1);
   world.a.start();
   world.start_instance(0);

@@ -63,8 +63,8 @@ TEST_CASE_METHOD(GroupDeployment, "a member that does not poll is named, and the
   stalled() = {group + "-1"};
   const auto outcome = command(SwitchVerb::move, 1);
   INFO(outcome.text());
-  REQUIRE(outcome.exit_code == 0);
-  CHECK(codes_of(outcome, proxy::Severity::warning).contains("member_late"));
+  REQUIRE(outcome.exit_code == 3);
+  CHECK(codes_of(outcome, proxy::Severity::problem).contains("member_late"));
   CHECK_THAT(outcome.text(), mentions("client app at /10.0.0.1 in group " + group));
   CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {group}});
   stalled() = {};
@@ -143,7 +143,7 @@ TEST_CASE_METHOD(GroupDeployment, "a delayed JoinGroup of a static member") {
     stalled() = {};
     REQUIRE(run_until([this] { return environment().ledgers.at("billing").has_owners(); }));
     REQUIRE(clock.run(killed_instance.call(coordinator, join)).value().error() == kafka::Code::none);
-    CHECK(codes_of(finish(*moving), proxy::Severity::warning).contains("member_late"));
+    CHECK(codes_of(finish(*moving), proxy::Severity::problem).contains("member_late"));
     CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {"billing"}});
   }
 }
@@ -185,7 +185,7 @@ TEST_CASE_METHOD(GroupDeployment, "a member that was killed before the command h
   const auto began_at = clock.now();
   REQUIRE(reach(SwitchPhase::idle));
   CHECK(clock.now() - began_at < 16s);
-  CHECK(finish(*moving).exit_code == 0);
+  CHECK(finish(*moving).exit_code == 3);
   CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {"search"}});
   expect_undisturbed_at(1);
 }
@@ -200,7 +200,7 @@ TEST_CASE_METHOD(GroupDeployment, "members whose sessions expire while the clien
   expose_groups(because::command_fault);
   run_for(50s);
   moving->cut_off({});
-  REQUIRE(finish(*moving).exit_code == 0);
+  REQUIRE(finish(*moving).exit_code == 3);
   CHECK(latest().attempt.handover.value().unclean_names ==
         std::set<std::string>{"alerts", "audit", "billing", "books", "search"});
   expect_clients_at(*this, 1);

@@ -120,7 +120,7 @@ TEST_CASE("the journal keeps the groups of a switch and the instances' news of t
   State state;
   state.first_cluster = state.active = "a";
   CHECK(parse_switch_state(serialize(state)) == state);
-  state.attempt.groups = GroupPlan{{1, UINT64_MAX}, std::chrono::seconds(20), {2}, true};
+  state.attempt.groups = GroupPlan{{1, UINT64_MAX}, std::chrono::seconds(20), {2}};
   state.attempt.handover = GroupTally{3, 1, {"a \"group\""}};
   state.attempt.members = state.attempt.standby_transactions = Blob{{1}, "name", 1, 7};
   state.attempt.fenced_topics = {"orders"};

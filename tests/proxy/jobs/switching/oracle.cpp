@@ -33,7 +33,7 @@ void Oracle::fence_predecessors(ProducerIndex producer) {
 }
 
 RecordId Oracle::add_record(ProducerIndex producer, std::int32_t partition) {
-  records_.push_back({producer, partition, producers_.at(producer).is_zombie});
+  records_.push_back({producer, partition, producers_.at(producer).is_zombie, handed_out_[partition]});
   return records_.size() - 1;
 }
 
@@ -44,6 +44,15 @@ void Oracle::acknowledge(RecordId id, std::int64_t offset) {
   record.term = last_term_;
   ++counts[offset < 0 ? "retries recognised after a switch" : "records acknowledged"];
   if (record.is_from_zombie) report_unless_failed_over("a record was acknowledged to a zombie");
+  if (offset < 0 || offset >= record.handed_out) return;
+  if (may_reuse_offsets_)
+    ++counts["offsets handed out twice with the operator's consent"];
+  else
+    report(id, "has got an offset that was handed out before");
+}
+
+void Oracle::note_handed_out(std::int32_t partition, std::int64_t end) {
+  handed_out_[partition] = std::max(handed_out_[partition], end);
 }
 
 // A transactional producer recovers from a wrong sequence by aborting. An idempotent one has lost the record.
@@ -89,6 +98,9 @@ void Oracle::excuse_retries(const memory::Cluster& target) {
 void Oracle::end_failover(const memory::Cluster& target) {
   excuse_retries(target);
   failover_ends_.clear();
+  if (!std::exchange(may_reuse_offsets_, false)) return;
+  handed_out_.clear();
+  for (auto& record : records_) record.handed_out = 0;
 }
 
 void Oracle::check_records(const memory::Cluster& cluster) {

@@ -21,6 +21,7 @@ class Oracle {
     ProducerIndex producer;
     std::int32_t partition;
     bool is_from_zombie;       // it was sent after a successor had initialised
+    std::int64_t handed_out;   // its partition's offsets below this were handed out before it existed
     bool is_promised = false;  // it was acknowledged, and its transaction committed
     std::int64_t offset = -1;  // DUPLICATE_SEQUENCE_NUMBER acknowledges without one
     mapping::Term term = {};   // in which it was acknowledged
@@ -40,6 +41,11 @@ class Oracle {
   void note_error(proxy::kafka::Code error);
   // An instance passes a Produce response on.
   void note_produce_response(mapping::Term term);
+
+  // A reader has got this high watermark.
+  void note_handed_out(std::int32_t partition, std::int64_t end);
+  // The operator has accepted that, up to end_failover().
+  void excuse_reused_offsets() { may_reuse_offsets_ = true; }
 
   // The clients are to leave `term` for this cluster. They lose what it lacks now.
   void begin_failover(const memory::Cluster& target, mapping::Term term);
@@ -69,6 +75,8 @@ class Oracle {
   std::vector<std::string> violations_;
   mapping::Term newest_term_, last_term_;    // of the Produce responses
   std::vector<std::int64_t> failover_ends_;  // by partition, up to which retries are excused. Empty: no failover
+  std::map<std::int32_t, std::int64_t> handed_out_;  // by partition
+  bool may_reuse_offsets_ = false;
 };
 
 }  // namespace switch_simulation

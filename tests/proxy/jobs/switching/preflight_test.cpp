@@ -35,6 +35,11 @@ class ProxiedGroup {
   Async<> running_;
 };
 
+// That member never rebalances, so the best that a switch can do is to move the clients and name it.
+bool has_moved_without_member(const Outcome& outcome) {
+  return outcome.exit_code == 3 && codes_of(outcome, proxy::Severity::problem) == std::set<std::string>{"member_late"};
+}
+
 // An idempotent producer that connects to the source's broker itself.
 Async<> write_directly(Deployment& world, bool has_old_timestamps) {
   standby::Clients clients(world, standby::route(world.a, world.b));
@@ -170,7 +175,9 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
   CHECK(world.latest().attempt.id.empty());
   remedy();
   world.run_for(70s);
-  expect_command(world, 0, SwitchVerb::move, 1);
+  const auto outcome = world.command(SwitchVerb::move, 1);
+  INFO(outcome.text());
+  CHECK((group ? has_moved_without_member(outcome) : outcome.exit_code == 0));
 }
 
 TEST_CASE("a switch waits in prepare for a group's rebalance to end, and not for ever") {
@@ -184,7 +191,7 @@ TEST_CASE("a switch waits in prepare for a group's rebalance to end, and not for
   const bool ends = GENERATE(false, true);
   if (ends) group.emplace(world, "none");
   const auto outcome = world.finish(*command);
-  CHECK(outcome.exit_code == (ends ? 0 : 1));
+  CHECK((ends ? has_moved_without_member(outcome) : outcome.exit_code == 1));
   if (!ends) CHECK_THAT(outcome.error, mentions("group readers: its coordinator does not tell its topics"));
 }
 
@@ -255,7 +262,7 @@ TEST_CASE("a group of any protocol resumes at the start of a partition that was 
   const auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::settle));
   append(world, world.a, quiet_topic, "key", "value");
-  REQUIRE(world.finish(*command).exit_code == 0);
+  REQUIRE(has_moved_without_member(world.finish(*command)));
   CHECK(world.b.committed("readers", quiet) == world.b.read(quiet).at(0).offset);
 }
 
@@ -268,7 +275,7 @@ TEST_CASE("a group that starts during a switch without a commit cancels it, unle
   REQUIRE(world.reach(SwitchPhase::settle));
   const ProxiedGroup group(world, topic_name);
   const auto outcome = world.finish(*command);
-  CHECK(outcome.exit_code == (is_accepted ? 0 : 1));
+  CHECK((is_accepted ? has_moved_without_member(outcome) : outcome.exit_code == 1));
   if (!is_accepted) CHECK_THAT(outcome.error, mentions("cancelled") && mentions("group readers in orders-0"));
   CHECK(world.b.committed("readers", orders) == -1);
 }

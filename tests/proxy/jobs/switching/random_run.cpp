@@ -1,5 +1,6 @@
 #include "tests/proxy/jobs/switching/random_run.hpp"
 
+#include "proxy/jobs/switching/journal/finding_types.hpp"
 #include "tests/proxy/jobs/switching/audit.hpp"
 #include "tests/proxy/jobs/switching/incidents.hpp"
 
@@ -54,7 +55,11 @@ class RandomSwitches {
     const auto earlier = disturbances();
     const auto target = 1 - world_.active();
     const auto outcome = world_.command(SwitchVerb::move, target);
-    expect(outcome.exit_code == 0, "a switch without faults has failed: " + outcome.text());
+    // A member that stops while it has no connection cannot say so. check_groups() judges whether that has happened.
+    const auto is_late = [](const proxy::Finding& one) { return one.is(switching::found::member_late); };
+    const auto problems = outcome.report.findings.with(proxy::Severity::problem);
+    expect(outcome.exit_code == 0 || (outcome.exit_code == 3 && std::ranges::all_of(problems, is_late)),
+           "a switch without faults has failed: " + outcome.text());
     check_end(outcome, target);
     expect(disturbances() == earlier, "a switch without faults has disturbed a group");
   }
@@ -67,20 +72,39 @@ class RandomSwitches {
     check_end(world_.finish(*command), target);
   }
 
+  // The instances reach the standby again only when the active cluster is lost.
+  void fall_behind(std::size_t standby) {
+    for (const auto& instance : world_.instances) instance->cut_off({world_.sites.at(standby)});
+    for (auto left = 1 + below(3); left > 0; --left) {
+      world_.environment().pace.hurry();
+      world_.run_for(world_.clock.between(100ms, 1s));
+    }
+    for (const auto& instance : world_.instances) instance->cut_off({});
+  }
+
   void fail_over() {
     const auto target = 1 - world_.active();
     auto& lost = *world_.sites.at(1 - target);
-    const bool loses_instances = below(2) == 0;
-    if (below(2) == 0) {  // the standby falls behind
-      for (const auto& instance : world_.instances) instance->cut_off({world_.sites.at(target)});
-      world_.environment().pace.hurry();
-      world_.run_for(world_.clock.between(100ms, 1s));
-      for (const auto& instance : world_.instances) instance->cut_off({});
-    }
+    const bool loses_instances = below(3) == 0;
+    if (below(4) > 0) fall_behind(target);
     lost.stop();
+    world_.run_for(2s);
+    if (below(2) == 0) world_.replace_instance(below(2));
     for (std::size_t index = 0; loses_instances && index < world_.instances.size(); ++index)
       world_.kill_instance(index);
+    if (loses_instances) {
+      const auto refusal = world_.command(SwitchVerb::failover, target);
+      expect(refusal.exit_code == 3 && refusal.report.findings.has(switching::found::unknown_bounds),
+             "a failover without the instances' bounds is not refused: " + refusal.text());
+      world_.options.accepted.insert("stop_consumers");
+    } else if (below(2) == 0) {
+      const auto killed = world_.begin(SwitchVerb::failover, target);
+      while (!world_.latest().has_open_gaps() && !killed->outcome()) world_.run_for(2ms);
+      world_.run_for(world_.clock.between(0ms, 100ms));
+      ++counts_["failovers repeated"];
+    }
     const auto outcome = world_.command(SwitchVerb::failover, target);
+    world_.options.accepted.erase("stop_consumers");
     expect(outcome.exit_code == 0, "a failover has failed: " + outcome.text());
     const auto end = lost.log_end({topic_name, 0});
     repair();
@@ -169,6 +193,8 @@ class RandomSwitches {
     expect(has_moved || outcome.exit_code != 0, "the command has reported a switch that did not happen");
     expect(!has_moved || !outcome.error.contains("cancelled"), "a cancelled switch has happened");
     const auto printed = outcome.report.group_handover;
+    expect(!printed || printed->unclean == 0 || outcome.exit_code != 0,
+           "a group is not clean, and the command succeeds");
     if (const auto tally = world_.latest().attempt.handover; has_moved && printed && tally)
       expect(printed->clean == tally->clean && printed->unclean == tally->unclean,
              "the command and the journal differ about the groups");
@@ -224,6 +250,7 @@ standby::RunResult run_random(std::uint64_t seed) {
                     .has_zombies = true,
                     .has_groups = true,
                     .has_churn = true,
+                    .has_readers = true,
                     .has_skew = true});
   return world.play([&] { RandomSwitches(world).run(seed); });
 }

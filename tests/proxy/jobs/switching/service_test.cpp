@@ -177,6 +177,7 @@ TEST_CASE("a failover during a backfill or before a late start names the topic, 
   world.kill_instance(0);
   world.start_instance(0);
   REQUIRE(world.b.log_end({"history", 0}) < 160);
+  world.options.accepted = {"stop_consumers"};  // of the killed instances
   for (int run = 0; run < 2; ++run)
     CHECK_THAT(expect_problem(world, "incomplete_copy", SwitchVerb::failover, 1), mentions("topic history:"));
 }

@@ -88,6 +88,7 @@ TEST_CASE_METHOD(AgingDeployment,
   const bool has_consent = GENERATE(false, true);
   if (has_consent) file.delete_copies_after = 1s;
   for (const std::size_t index : {0U, 1U}) restart_instance(index);
+  run_for(10s);  // for their mirrors
   expect_command(*this, 0, SwitchVerb::move, 1);
   b.delete_topic("gone");
   expect_command(*this, 0, SwitchVerb::reverse);
