@@ -41,6 +41,7 @@ class Gaps(SwitchCase):
         self.a, self.b = self.start_clusters(outages.three_brokers(), outages.three_brokers())
         self.a.create_topic(TOPIC, replication_factor=3)
         self.deployment = self.deploy(self.a, self.b, switch={"rate_max": "64KiB"}, timeout=240)
+        admin.committed(self.a, "librdkafka-assign", TOPIC)  # after assign(), it does not wait for a loading coordinator
         self.consumers = {
             f"{name}-{mode}": self.client(self.deployment, program, self.deployment.bootstrap, TOPIC, f"{name}-{mode}", mode)
             for (name, mode), program in programs().items()
@@ -90,7 +91,7 @@ class Gaps(SwitchCase):
         (note,) = findings(self.deployment.run("switch", "status", exit_codes=(0, 3)), "reads_markers")
         self.assertRegex(note["subjects"][0], "^position@")
         self.lose_the_active_cluster(100)
-        self.deployment.restart(0)
+        self.deployment.stop(0)
         self.assert_nothing_is_skipped(self.deployment.run(*self.deployment.aimed_at(self.b), *FAIL_OVER))
 
     def test_a_standby_that_lags_by_100_000_records_and_a_command_that_is_killed(self):
@@ -130,8 +131,7 @@ class OtherJobs(SwitchCase):
             deployment.run(*deployment.aimed_at(b), *FAIL_OVER)
             self.assertEqual(b.end_offset(TOPIC, 0), 52)
             b.write(TOPIC, b"new")
-            deployment.wait(lambda: admin.configs(a, TOPIC)["max.message.bytes"] == "0", "the fence")
-            admin.alter_configs(a, TOPIC, {"max.message.bytes": 1000})  # for the marker
+        deployment.wait(lambda: admin.configs(a, TOPIC)["max.message.bytes"] == "0", "the fence")
 
         self.succeed("mirror", b, c, TOPIC, "--once")
         self.succeed("verify", b, c, TOPIC)

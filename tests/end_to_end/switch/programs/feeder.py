@@ -16,7 +16,8 @@ def write(topic):
 
 bootstrap, partitions, backlog = ARGUMENTS
 producer = confluent_kafka.Producer(
-    {"bootstrap.servers": bootstrap, "enable.idempotence": True, "batch.num.messages": 500}
+    {"bootstrap.servers": bootstrap, "enable.idempotence": True, "batch.num.messages": 500,
+     "queue.buffering.max.messages": 0}
 )
 for _ in range(int(backlog)):
     write("lagging")

@@ -11,5 +11,7 @@ else:
     consumer.assign([confluent_kafka.TopicPartition(topic, 0)])
 for _ in rounds():
     for message in consumer.consume(5000, 0.5):
-        if not message.error() and message.value().startswith(b"!"):
+        if message.error():
+            say("error", message.error().str())
+        elif message.value().startswith(b"!"):
             say("read", message.value().decode())
