@@ -24,7 +24,7 @@ class Balancer:
     def __init__(self, routes):
         self.lost_bytes = 0
         self.delays = {}  # by port, the seconds for which a new connection waits
-        self.coordinator_delay = 0  # the seconds after which a member learns that its coordinator's connection has closed
+        self.coordinator_delay = 0  # the seconds until a member learns that its coordinator's connection has closed
         self._victims = self._shift = None
         self._turn = itertools.count()
         self._loop = asyncio.new_event_loop()

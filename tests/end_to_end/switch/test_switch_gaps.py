@@ -41,9 +41,10 @@ class Gaps(SwitchCase):
         self.a, self.b = self.start_clusters(outages.three_brokers(), outages.three_brokers())
         self.a.create_topic(TOPIC, replication_factor=3)
         self.deployment = self.deploy(self.a, self.b, switch={"rate_max": "64KiB"}, timeout=240)
-        admin.committed(self.a, "librdkafka-assign", TOPIC)  # after assign(), it does not wait for a loading coordinator
+        admin.committed(self.a, "librdkafka-assign", TOPIC)  # after assign(), it awaits no loading coordinator
+        bootstrap = self.deployment.bootstrap
         self.consumers = {
-            f"{name}-{mode}": self.client(self.deployment, program, self.deployment.bootstrap, TOPIC, f"{name}-{mode}", mode)
+            f"{name}-{mode}": self.client(self.deployment, program, bootstrap, TOPIC, f"{name}-{mode}", mode)
             for (name, mode), program in programs().items()
         }
         numbers = itertools.count()

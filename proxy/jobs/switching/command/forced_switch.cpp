@@ -123,7 +123,7 @@ class ForcedSwitch final : public cutover::Operation {
   Async<> preview_gaps(Async<KnownBounds> inquiring) {
     const auto known = co_await inquiring;
     const auto tables = co_await next_tables();
-    auto plan = co_await measure_gaps(client_, tables.topics, known.bounds);
+    auto plan = co_await measure_gaps(client_, tables.topics, known);
     if (plan.markers > 0)
       report_.plan.push_back(fmt::format("hold them until {} fill the offsets that {} has handed out beyond the copies",
                                          count_of(static_cast<std::size_t>(plan.markers), "marker"), lost_.address()));

@@ -70,6 +70,7 @@ Async<> judge_standby(Command& command, State state, cutover::Report& report) {
     report.warn(found::reads_markers, clients.seen.marker_readers,
                 "is kafka-go, which can deliver each marker of a failover as a record",
                 "Let the application ignore them");
+  judge_acknowledgements(clients.seen, Severity::warning, report);
   std::set<std::string> deleted;
   for (const auto& [name, copy] : state.obsolete)
     if (copy.cluster_id == standby.cluster_id()) deleted.insert(name);

@@ -13,8 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// For an instance that sends heartbeats and no report, and for a partition that does not grow.
-constexpr auto gap_patience = 10s;
+constexpr auto report_patience = 10s;  // for an instance that sends heartbeats and no report
+constexpr auto growth_patience = 30s;  // it outlasts the election after a leader's loss
 
 Async<KnownBounds> await_bounds(Journal& target, mapping::Term since, IsCurrent is_current) {
   auto& scheduler = target.site().client.scheduler();
@@ -23,7 +23,7 @@ Async<KnownBounds> await_bounds(Journal& target, mapping::Term since, IsCurrent 
     return member.keeps_bounds &&
            (report == target.bounds_reports().end() || !(report->second.has_ended || is_current(report->second)));
   };
-  const auto deadline = scheduler.now() + gap_patience;
+  const auto deadline = scheduler.now() + report_patience;
   co_await target.read();
   while (std::ranges::any_of(target.members(takeover_silence), is_awaited) && scheduler.now() < deadline) {
     co_await scheduler.sleep(20ms);
@@ -54,7 +54,7 @@ Async<> find_end(kafka::Client& target, PartitionGap& gap) {
 Async<bool> fill_gap(kafka::Client& target, PartitionGap gap, mapping::Region lost, kafka::SendGuard guard) {
   auto& scheduler = target.scheduler();
   std::string failure = "its log does not grow";
-  for (auto deadline = scheduler.now() + gap_patience; gap.size() > 0;) {
+  for (auto deadline = scheduler.now() + growth_patience; gap.size() > 0;) {
     const auto before = gap.end;
     try {
       gap.end = co_await cutover::extend_seal(target, gap.partition, lost, gap.bound, guard);
@@ -63,7 +63,7 @@ Async<bool> fill_gap(kafka::Client& target, PartitionGap gap, mapping::Region lo
       if (!error.is_retriable()) break;
     }
     if (gap.end > before) {
-      deadline = scheduler.now() + gap_patience;
+      deadline = scheduler.now() + growth_patience;
       continue;
     }
     if (scheduler.now() > deadline) break;
@@ -90,9 +90,8 @@ Async<KnownBounds> inquire_bounds(Journal& target, mapping::Term since) {
   co_return co_await await_bounds(target, since, is_current);
 }
 
-Async<GapPlan> measure_gaps(kafka::Client& target, std::vector<mapping::Translation::Topic> topics,
-                            OffsetBounds bounds) {
-  auto partitions = bounded_partitions(topics, bounds);
+Async<GapPlan> measure_gaps(kafka::Client& target, std::vector<mapping::Translation::Topic> topics, KnownBounds known) {
+  auto partitions = bounded_partitions(topics, known.bounds);
   co_await target.refresh_metadata();
   std::vector<Async<>> pending;
   pending.reserve(partitions.size());
@@ -101,7 +100,9 @@ Async<GapPlan> measure_gaps(kafka::Client& target, std::vector<mapping::Translat
   const auto features = co_await target.platform_features();
   for (auto& gap : partitions)
     if (!features.has_markers && gap.size() > 0) gap.end.reset();
-  co_return plan_gaps(std::move(partitions));
+  auto plan = plan_gaps(std::move(partitions));
+  plan.unfilled_topics.merge(uncopied_topics(topics, known));
+  co_return plan;
 }
 
 Async<> fill_gaps(Journals& journals, Presence& presence, State state) {
@@ -113,7 +114,7 @@ Async<> fill_gaps(Journals& journals, Presence& presence, State state) {
   auto gaps = state.attempt.gaps.value();
   const IsCurrent is_final = [term](const BoundsReport& one) { return one.final_before >= term; };
   const auto known = co_await await_bounds(active, gaps.since, is_final);
-  auto plan = co_await measure_gaps(client, translation->tables().topics, known.bounds);
+  auto plan = co_await measure_gaps(client, translation->tables().topics, known);
 
   const auto is_due = [term](const State& current) { return current.rank.term == term && current.has_open_gaps(); };
   const auto guard = presence.guard(is_due);

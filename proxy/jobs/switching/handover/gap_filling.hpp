@@ -9,11 +9,10 @@ namespace proxy::switching {
 Async<KnownBounds> inquire_bounds(Journal& target, mapping::Term since);
 
 // `topics` are those of the tables that the failover writes.
-Async<GapPlan> measure_gaps(kafka::Client& target, std::vector<mapping::Translation::Topic> topics,
-                            OffsetBounds bounds);
+Async<GapPlan> measure_gaps(kafka::Client& target, std::vector<mapping::Translation::Topic> topics, KnownBounds known);
 
 // For a state with open gaps: writes the markers, and proposes the state that lets the clients go on. What cannot be
-// filled within a few seconds of failures is only noted there. Several members may do this at once.
+// filled after 30 s of failures is only noted there. Several members may do this at once.
 Async<> fill_gaps(Journals& journals, Presence& presence, State state);
 
 }  // namespace proxy::switching

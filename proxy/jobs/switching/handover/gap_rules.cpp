@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "proxy/jobs/switching/journal/finding_types.hpp"
 
@@ -15,6 +16,7 @@ KnownBounds combine_bounds(const BoundsEvidence& evidence, mapping::Term since, 
   bool knows_lost_journal = false;
   for (const auto& [head, bounds] : evidence.reports) {
     if (head.term >= since) known.bounds.merge(bounds);
+    if (head.term >= since && !head.has_ended) known.live_topics.insert_range(std::views::keys(bounds.by_topic));
     if (!head.has_ended && !is_current(head)) continue;
     accounted.insert(head.id);
     if (!head.peers) continue;
@@ -41,6 +43,16 @@ std::vector<PartitionGap> bounded_partitions(const std::vector<mapping::Translat
   return partitions;
 }
 
+std::set<std::string> uncopied_topics(const std::vector<mapping::Translation::Topic>& topics,
+                                      const KnownBounds& known) {
+  auto uncopied = known.live_topics;
+  for (const auto& topic : topics) {
+    uncopied.erase(topic.name);
+    uncopied.erase(topic.client_id.text());
+  }
+  return uncopied;
+}
+
 GapPlan plan_gaps(std::vector<PartitionGap> partitions) {
   std::erase_if(partitions, [](const PartitionGap& one) { return one.size() <= 0; });
   std::ranges::stable_sort(partitions, {}, &PartitionGap::size);
@@ -61,7 +73,8 @@ bool report_gaps(const Gaps& gaps, FailoverStage stage, cutover::Report& report)
       "that neither detects log truncation by leader epochs nor returns to its group's committed offsets, such as "
       "aiokafka, or sarama and kafka-go with manual assignment";
   const auto* remedy = stage == FailoverStage::planned
-                           ? "Stop those consumers, and any that you are unsure of, and wait until they have exited"
+                           ? "Stop those consumers, and any that you are unsure of, and wait until they have exited. "
+                             "Java, librdkafka and kafkajs may keep running"
                            : "Stop those consumers, and rewind them as `kept_position` says";
   if (!gaps.unknown_instances.empty())
     report.refuse(found::unknown_bounds, gaps.unknown_instances,
@@ -70,11 +83,13 @@ bool report_gaps(const Gaps& gaps, FailoverStage stage, cutover::Report& report)
                               consumers),
                   remedy);
   if (!gaps.unfilled_topics.empty())
-    report.refuse(found::unfilled_gap, gaps.unfilled_topics,
-                  fmt::format("markers cannot fill the offsets that were handed out, because a partition takes none, "
-                              "or all topics need over {}. Its new records can be skipped by every consumer {}",
-                              gap_markers_max, consumers),
-                  remedy);
+    report.refuse(
+        found::unfilled_gap, gaps.unfilled_topics,
+        fmt::format(
+            "markers cannot fill the offsets that were handed out, because it has no copy, a partition takes none, "
+            "or all topics need over {}. Its new records can be skipped by every consumer {}",
+            gap_markers_max, consumers),
+        remedy);
   return !gaps.unknown_instances.empty() || !gaps.unfilled_topics.empty();
 }
 

@@ -30,6 +30,8 @@ struct BoundsEvidence {
 struct KnownBounds {
   OffsetBounds bounds = {};
   std::set<std::string> unknown_instances = {};  // they may have handed out higher offsets
+  // The keys of `bounds` that a running instance has reported. The others may be of topics that were deleted since.
+  std::set<std::string> live_topics = {};
 };
 
 using IsCurrent = std::function<bool(const BoundsReport&)>;
@@ -48,6 +50,9 @@ struct PartitionGap {
 // One for each partition with a bound, without its end.
 std::vector<PartitionGap> bounded_partitions(const std::vector<mapping::Translation::Topic>& topics,
                                              const OffsetBounds& bounds);
+
+// The topics whose offsets were handed out before the standby had a copy. Nothing can be filled for them.
+std::set<std::string> uncopied_topics(const std::vector<mapping::Translation::Topic>& topics, const KnownBounds& known);
 
 struct GapPlan {
   std::vector<PartitionGap> gaps = {};

@@ -1,8 +1,10 @@
 #include "proxy/jobs/switching/instance/bounds_keeper.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proxy/base/log.hpp"
+#include "proxy/jobs/mirror/lifecycle/topic_list.hpp"
 
 namespace proxy::switching {
 
@@ -12,10 +14,8 @@ BoundsKeeper::BoundsKeeper(Journals& journals, Presence& presence, const Member&
     : journals_(journals), presence_(presence), self_(self), has_read_(has_read), running_(run()) {}
 
 std::shared_ptr<SharedBounds> BoundsKeeper::bounds_of(mapping::Term term) {
-  if (!current_.bounds || current_.term != term) {
+  if (!current_.bounds || current_.term != term)
     previous_ = std::exchange(current_, {term, std::make_shared<SharedBounds>()});
-    topics_.clear();
-  }
   return current_.bounds;
 }
 
@@ -57,7 +57,22 @@ Async<> BoundsKeeper::store(Journal& target, BoundsReport report) {
   const auto& served = state.has_open_gaps() && current_.term == state.rank.term ? previous_ : current_;
   report.term = served.term;
   if (const auto* other = journals_.other_than(target); other->is_read()) report.peers = other->instance_names();
-  return target.record(std::move(report), served.bounds ? served.bounds->snapshot() : OffsetBounds());
+  return target.record(std::move(report), selected_bounds(served, target.site().mirror));
+}
+
+// A topic without a copy can be named to the operator only from here. One that is too new for that keeps its id.
+OffsetBounds BoundsKeeper::selected_bounds(const Served& served, const config::Mirror& config) {
+  if (!served.bounds) return {};
+  std::map<std::string, std::string> names;
+  for (const auto& [name, topic] : served.topics) names.emplace(topic.client_id.text(), name);
+  OffsetBounds selected;
+  for (const auto& [key, partitions] : served.bounds->snapshot().by_topic) {
+    const auto& name = names.contains(key) ? names.at(key) : key;
+    const bool is_left_out = name.starts_with("__") && !std::ranges::contains(config.topics, name);
+    if (served.topics.contains(name) && (is_left_out || !selects(config, name))) continue;
+    for (const auto& [partition, bound] : partitions) selected.raise(name, partition, bound);
+  }
+  return selected;
 }
 
 Async<bool> BoundsKeeper::store_at_end() {
@@ -77,16 +92,22 @@ void BoundsKeeper::forget_deleted_topics() {
   const auto* active = journals_.active();
   if (active == nullptr || !current_.bounds || !translation || translation->term() != current_.term) return;
   const auto& metadata = active->site().client.metadata();
-  std::erase_if(topics_, [&](const auto& known) {
-    const auto& topic = metadata.topic(known.first);
-    // A broker that has just started can lack a topic, so only another id proves a deletion.
-    if (topic.id == mapping::TopicId() || topic.id == known.second) return false;
-    current_.bounds->forget(known.first);
-    current_.bounds->forget(translation->to_client(known.second).text());
+  const auto now = journals_.scheduler().now();
+  for (auto& [name, seen] : current_.topics) {
+    const auto id = metadata.topic(name).id;
+    if (id != mapping::TopicId() && translation->to_client(id) == seen.client_id) seen.seen_at = now;
+  }
+  std::erase_if(current_.topics, [&](const auto& known) {
+    const auto& [name, seen] = known;
+    // A broker that has just started can lack a topic, so only another id or a long absence proves a deletion.
+    const bool is_listed = metadata.topic(name).id != mapping::TopicId();
+    if (is_listed ? seen.seen_at == now : now - seen.seen_at < 1min) return false;
+    current_.bounds->forget(name);
+    current_.bounds->forget(seen.client_id.text());
     return true;
   });
   for (const auto& [name, topic] : metadata.topics)
-    if (topic.id != mapping::TopicId()) topics_.try_emplace(name, topic.id);
+    if (topic.id != mapping::TopicId()) current_.topics.try_emplace(name, translation->to_client(topic.id), now);
 }
 
 }  // namespace proxy::switching

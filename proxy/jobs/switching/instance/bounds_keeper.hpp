@@ -19,14 +19,21 @@ class BoundsKeeper {
   Async<bool> store_at_end();
 
  private:
+  struct SeenTopic {
+    mapping::TopicId client_id;
+    Scheduler::Time seen_at;
+  };
+
   struct Served {
     mapping::Term term = {};
     std::shared_ptr<SharedBounds> bounds = nullptr;  // null: the instance has not served it
+    std::map<std::string, SeenTopic> topics = {};    // of the term's active cluster, by name
   };
 
   Async<> run();
   Journal* failover_target();
   Async<> store(Journal& target, BoundsReport report);
+  static OffsetBounds selected_bounds(const Served& served, const config::Mirror& config);
   void forget_deleted_topics();
 
   Journals& journals_;
@@ -34,7 +41,6 @@ class BoundsKeeper {
   const Member& self_;
   Signal& has_read_;
   Served current_, previous_;
-  std::map<std::string, mapping::TopicId> topics_;  // of the active cluster in the current term, as last seen
   Async<> running_;
 };
 

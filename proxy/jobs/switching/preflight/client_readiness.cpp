@@ -23,18 +23,18 @@ void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
                   "an instance sees too many producers or group members to tell whether one bypasses the proxy");
 }
 
-void judge_acknowledgements(const ClientFacts& clients, cutover::Report& report) {
+}  // namespace
+
+void judge_acknowledgements(const ClientReport& seen, Severity severity, cutover::Report& report) {
   std::map<std::string, std::set<std::string>> topics;  // by client id
-  for (const auto& use : clients.seen.unacknowledged) topics[use.user].insert(use.name);
+  for (const auto& use : seen.unacknowledged) topics[use.user].insert(use.name);
   for (const auto& [id, names] : topics)
-    report.refuse(
-        found::unacknowledged, {id.empty() ? "without an id" : id},
-        "writes to " + list_of(names) + " with acks=0, so the records that it sends during the pause are lost",
+    report.findings.add(
+        found::unacknowledged, severity, {id.empty() ? "without an id" : id},
+        "writes to " + list_of(names) + " with acks=0, so the records that it sends during a switch are lost",
         "Set acks=all, which is RequiredAcks: kafka.RequireAll in kafka-go, or stop it. The instances "
         "remember such a write for up to ten minutes");
 }
-
-}  // namespace
 
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report) {
   for (const auto& instance : instances) {
@@ -72,7 +72,7 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
     report.refuse(found::unanswered, {}, "instance " + list_of(clients.silent) + " has not reported its clients",
                   "Its log says why. Repeat the command, or restart it");
   judge_bypass(clients, report);
-  judge_acknowledgements(clients, report);
+  judge_acknowledgements(clients.seen, Severity::problem, report);
   judge_routes(clients.instances, report);
 }
 

@@ -52,6 +52,7 @@ Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::C
 
 // Each of these adds what it finds to the report's problems and warnings.
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report);
+void judge_acknowledgements(const ClientReport& seen, Severity severity, cutover::Report& report);
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
                    const SwitchOptions& options, cutover::Report& report);
 void judge_clusters(const assessment::Facts& facts, const SwitchSurvey& survey, const ClientFacts& clients,

@@ -194,6 +194,26 @@ TEST_CASE("the bounds of a deleted topic do not count for a new one of its name"
   CHECK(world.b.log_end({"nightly", 0}) == 1);
 }
 
+TEST_CASE("a topic that was read before it had a copy is named, unless it was deleted") {
+  Deployment world;
+  world.a.create_topic("fresh", 1, 1);
+  world.run_for(30s);
+  world.instances[0]->forwarding()->view.bounds->block("fresh", 0)->front() = 5;
+  const bool is_deleted = GENERATE(false, true);
+  if (is_deleted) {
+    world.a.delete_topic("fresh");
+    world.b.delete_topic("fresh");
+    world.run_for(2min);
+  }
+  world.a.stop();
+  if (is_deleted) {
+    expect_command(world, 0, SwitchVerb::failover, 1);
+    return;
+  }
+  world.b.delete_topic("fresh");
+  CHECK_THAT(expect_problem(world, "stop_consumers", SwitchVerb::failover, 1), mentions("topic fresh: markers cannot"));
+}
+
 TEST_CASE("the bounds are unknown unless an instance has known the lost cluster's journal") {
   using switching::BoundsReport;
   const auto unknown = [](std::optional<std::map<std::string, std::string>> peers) {
