@@ -130,11 +130,11 @@ interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
 long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*/test_*_upgrade.py
-  tests/end_to_end/merge/test_merge_{earlier_copies,first_day,groups,guide,healthy,import_config,mirror_maker,oldest,schemas}.py
+  tests/end_to_end/merge/test_merge_{day_two,earlier_copies,first_day,groups,guide,healthy,import_config,mirror_maker,oldest,schemas}.py
   tests/end_to_end/merge/test_{merge_{defaults,following,old_source,operation,takeover},state_move}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,shared_port,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
-  tests/end_to_end/mirror/test_{mirror_defaults,mirror_healthy,topic_list}.py
+  tests/end_to_end/mirror/test_{mirror_defaults,mirror_healthy,one_file,topic_list}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,gaps,groups,java_defaults,logins,order,positions,streams}.py)
 # Their clients write at a fixed rate. Beside other modules, they build a backlog, and outlast the clients' timeouts.
 exclusive_modules=(tests/end_to_end/merge/test_merge_kills.py tests/end_to_end/mirror/test_copying_faults.py

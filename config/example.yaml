@@ -73,8 +73,8 @@ sources:
     deny_apis: [DeleteTopics, AlterConfigs, IncrementalAlterConfigs]
 
   - name: us-east
-    cluster_id: lkc-7xz9q  # an id that is no UUID needs a region
-    region: 42             # 0 to 4294967295, or hexadecimal; differs from source to source
+    cluster_id: lkc-7xz9q  # any name will do
+    region: 42             # optional: 0 to 4294967295, or hexadecimal; differs from source to source
     listen: "[::]:19093"
     # Or node by node. Where clients come through something that changes the port, both are given.
     nodes:
@@ -110,6 +110,7 @@ merges:
       # schema_registry: https://registry.africa.example:8081  # its ids are translated; `destination` needs one too
     topics: [orders]
     exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
+    # paused: [orders]                # not copied for now; unlike with `exclude`, the lag stays visible
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     batches: join                     # joined small batches carry one ID for the source instead of each producer's
     # linger: 100ms                   # fewer requests for live traffic, which arrives later; without it 35ms

@@ -41,12 +41,13 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
                          "rate_max",       "memory_max",     "session_timeout", "replication_factor",
                          "pipelining",     "batches",        "linger",          "origin_header",
                          "source_id",      "earlier_copies", "alter_topics",    "translate_schemas",
-                         "ignore_schemas", "accept"});
+                         "ignore_schemas", "accept",         "paused"});
   Merge merge;
   read_copy(reader, node, section, config, names, RegistryKey::allowed, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
+  read_patterns(reader, section.find("paused"), merge.paused);
   read_patterns(reader, section.find("groups"), merge.groups);
   if (!merge.groups.empty() && merge.partitions)
     reader.complain(section.find("groups")->key->place,

@@ -28,6 +28,7 @@ struct Merge final : Copy {
   std::string into = {};                        // see topic_template.hpp; empty: each topic keeps its name
   std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
   std::vector<std::string> groups = {};         // that follow it, as regular expressions; none: no group does
+  std::vector<std::string> paused = {};         // patterns of topics that are watched, and not copied
   Chained chained = Chained::automatic;
   Batches batches = Batches::join;
   AlterTopics alter_topics = AlterTopics::created;

@@ -30,6 +30,8 @@ struct Mirror final : Copy {
   bool acls = false;                 // whether the ACLs of the selected topics and groups are synced
   bool quotas = false;               // whether client quotas are synced
 
+  bool is_reversed = false;  // it runs a file's mirror from the destination to the source
+
   const char* kind() const override { return "mirror"; }
 };
 

@@ -22,7 +22,7 @@ int main(int argc, char** argv) {
       .options = {{"--version", "", "Print the version"}},
       .examples = {"serve --config proxy.yaml", "merge --from eu:9092 --source-id eu --to hub:9092 orders --into all",
                    "mirror --from a:9092 --to b:9092 orders", "switch --help"},
-      .subcommands = {cli::merge_command(), cli::groups_command(), cli::import_command()}};
+      .subcommands = {cli::merge_command(), cli::groups_command(), cli::position_command(), cli::import_command()}};
   for (auto& command : cli::service_commands()) program.subcommands.push_back(std::move(command));
   for (auto& command : cli::mirror_commands()) program.subcommands.push_back(std::move(command));
   program.subcommands.push_back(cli::switch_command());

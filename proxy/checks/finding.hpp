@@ -1,4 +1,6 @@
 #pragma once
+#include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -34,8 +36,9 @@ struct Finding {
   Subjects subjects;  // topics, partitions, groups, patterns and the like
   std::string message;
   std::string remedy = {};
-  bool is_left_out = false;  // the command goes on without the subjects
-  bool is_accepted = false;  // a problem that the operator has made a warning
+  bool is_left_out = false;                    // the command goes on without the subjects
+  bool is_accepted = false;                    // a problem that the operator has made a warning
+  std::optional<std::int32_t> partition = {};  // if it is about one partition of its topic
 
   bool is(const FindingType& other) const { return type == &other; }
   // The message and the remedy.

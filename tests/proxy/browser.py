@@ -48,7 +48,7 @@ class Shown(html.parser.HTMLParser):
             self.values[-1] = (term + data, description) if inside == "dt" else (term, description + data)
 
 
-def show(url, seconds=2):
+def show(url, seconds=2, width=1280):
     """The page as it is so long after it was opened; skips the test where there is no chromium."""
     program = shutil.which("chromium") or shutil.which("google-chrome")
     if program is None:
@@ -58,6 +58,6 @@ def show(url, seconds=2):
     if os.geteuid() == 0:
         command.append("--no-sandbox")  # it refuses to run as root with it
     # The page's seconds: they stand still while it waits for an answer, and pass at once while it waits for nothing.
-    command += [f"--virtual-time-budget={seconds * 1000}", "--dump-dom", url]
+    command += [f"--virtual-time-budget={seconds * 1000}", f"--window-size={width},900", "--dump-dom", url]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=_TIMEOUT)
     return Shown(done.stdout)

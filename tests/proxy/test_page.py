@@ -135,7 +135,7 @@ MIRROR = {
     "source": ["a:9092"], "topics": [], "groups": [], "promoted": False, "failover_obstacles": [],
 }
 MERGE = {
-    **{key: MIRROR[key] for key in MIRROR.keys() - {"markers", "topics", "groups", "promoted", "failover_obstacles"}},
+    **{key: MIRROR[key] for key in MIRROR.keys() - {"markers", "groups", "promoted", "failover_obstacles"}},
     "into": "all-orders", "recognized_records": 0, "doubts": 0, "returning_records": 0, "topic_problems": [],
 }
 TOPIC = {"name": "orders", "state": "mirroring", "partitions": 2, "partitions_blocked": 0, "lag_offsets": 7,
@@ -246,6 +246,26 @@ class MadeUp(unittest.TestCase):
         for text in ("Region 0x0dde7554, shared with us · no salts", f"shared with eu, cluster {HOSTILE} · 1,200 salts",
                      "The listener at proxy:19092 maps its producer IDs."):
             self.assertIn(text, shown.text)
+
+    def test_the_advice_for_a_merge_that_is_behind_is_its_findings_once(self):
+        def finding(code, severity, topic):
+            return {"code": code, "severity": severity, "subjects": [topic], "message": "it waits", "remedy": "Do this"}
+
+        shown = self.show_merge(behind_seconds=600, findings=[finding("paused", "warning", "a")])
+        self.assertEqual((shown.headline, "rate_max" in shown.text), ("! Merge eu-west is 10 min behind.", False))
+        shown = self.show_merge(behind_seconds=600, findings=[finding("open_transaction", "problem", one) for one in "abc"])
+        self.assertEqual(shown.headline, "✕ Merge eu-west has a problem with 3 topics.")
+        self.assertEqual((shown.text.count("Do this"), "behind" in shown.text), (2, False))
+        self.assertIn("open transaction", self.show(mirror={"behind_seconds": 600, "waits_for_transaction": True}).text)
+        shown = self.show(mirrors=None, destination_problem={"since": time.time(), "reason": "refused"},
+                          merges=[MERGE | {"name": name, "behind_seconds": 600} for name in "abc"])
+        self.assertNotIn("behind", shown.text)
+
+    def test_a_backtick_in_a_name_does_not_split_a_command(self):
+        command = "mirrorpid groups move --groups 'a`b' --back"
+        finding = {"code": "group_behind", "severity": "problem", "subjects": [], "message": "group a`b is behind",
+                   "remedy": f"Run `{command}`"}
+        self.assertIn(f"Group a`b is behind. Run {command}", self.show_merge(findings=[finding]).text)
 
     def test_merges_and_mirrors_are_counted_apart(self):
         shown = self.show(merges=[MERGE | {"name": "us", "into": "", "lag_offsets": 0, "lag_known": False}])

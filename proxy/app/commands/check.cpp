@@ -38,7 +38,7 @@ json::array list_logins(const Users& users, Format format) {
 
 void print_sources(const config::Config& config, const Users& users, CheckDepth depth) {
   for (const auto& source : config.sources) {
-    const auto region = region_of(source)->value;
+    const auto region = region_of(source).value;
     print(fmt::format("source {}: {}region {} (0x{:08x}), listens on {}, {}", source.name,
                       source.cluster_id.empty() ? "" : "cluster " + source.cluster_id + ", ", region, region,
                       to_string(source.listen), describe_nodes(source, node_listeners(source))));
@@ -58,6 +58,7 @@ void print_clusters(const config::Config& config, const CheckReport& report, Che
   for (const auto& [id, address] : report.nodes) print(fmt::format("destination node {}: {}", id, to_string(address)));
   print_verdict(report.trial, config.destination);
   print_verdict(report.peer_trial, *config::clusters_of(config).back());
+  print_plans(report);
   for (const auto& merge : report.merges)
     if (!merge.report.has(Severity::failure)) std::fputs(rehearsal_text(merge.name, merge.report).c_str(), stdout);
   if (depth != CheckDepth::file && report.exit_code() == exit_done)
@@ -72,7 +73,7 @@ json::object check_json(const std::string& path, const config::Config& config, c
   for (const auto& source : config.sources)
     sources.push_back({{"name", source.name},
                        {"cluster_id", source.cluster_id},
-                       {"region", region_of(source)->value},
+                       {"region", region_of(source).value},
                        {"listen", to_string(source.listen)},
                        {"node_listeners", node_listeners(source).size()}});
   json::object all{{"file", path}, {"sources", std::move(sources)}};
@@ -82,6 +83,7 @@ json::object check_json(const std::string& path, const config::Config& config, c
   for (const auto& merge : report.merges) rehearsals.push_back(rehearsal_json(merge.name, merge.report));
   all["destination_nodes"] = std::move(nodes);
   all["cluster_ids"] = json::value_from(report.cluster_ids);
+  all["plan"] = plans_json(report);
   all["rehearsals"] = std::move(rehearsals);
   if (depth == CheckDepth::trial) all["trial"] = verdict_json(report.trial);
   if (!report.peer_trial.results.empty()) all["peer_trial"] = verdict_json(report.peer_trial);

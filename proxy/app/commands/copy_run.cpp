@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "proxy/app/commands/client_files.hpp"
 #include "proxy/app/commands/mirror_common.hpp"
@@ -162,7 +163,9 @@ class Display {
                                      : left(progress, speed));
     }
     if (sorted.size() > rows) lines += fmt::format("and {} more topics\n", sorted.size() - rows);
-    lines += wrap_text("limited by: ", limit, width) + wrap_text(label, problem, width);
+    const auto notes = wrap_text("limited by: ", limit, width) + wrap_text(label, problem, width);
+    for (const auto note : std::views::split(notes, '\n'))
+      if (!note.empty()) lines += fmt::format("{:.{}}\n", std::string_view(note), width);  // the log has the rest
     log::show_below(lines);
   }
 

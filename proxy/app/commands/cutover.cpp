@@ -1,8 +1,12 @@
 // `promote`, `failover` and `reverse`: plan, ask, execute.
+#include <fmt/format.h>
+
 #include <csignal>
 
 #include "proxy/app/commands/cutover_run.hpp"
+#include "proxy/app/commands/direction.hpp"
 #include "proxy/app/commands/mirror_common.hpp"
+#include "proxy/jobs/mirror/assessment/kinds.hpp"
 #include "proxy/jobs/mirror/cutover/operations.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
 
@@ -32,6 +36,18 @@ struct CutoverClients {
   cutover::Context context;
 };
 
+// A failover can only go to the cluster that responds. Otherwise nobody means to move topics both ways at once.
+void follow_direction(CutoverCommand& command, bool is_failover, cutover::Report& report) {
+  const auto directions = find_directions(command, is_failover ? Promoted::goes_back : Promoted::goes_forward);
+  if (directions.back.empty()) return;
+  if (directions.forward.empty() || (is_failover && !directions.has_destination)) return aim_back(command, directions);
+  report.refuse(assessment::kinds::original, {},
+                fmt::format("the topics go in both directions: {} to {}, and {} to {}", list_of(directions.forward),
+                            to_string(command.destination.bootstrap_servers.front()), list_of(directions.back),
+                            to_string(command.mirror.source.bootstrap_servers.front())),
+                "Name the topics of one direction");
+}
+
 int run_command(const std::string& name, CutoverCommand& command,
                 const std::function<std::unique_ptr<cutover::Operation>(cutover::Context&)>& make) {
   log::configure(command.log_level, command.format == Format::json);
@@ -44,11 +60,12 @@ int run_command(const std::string& name, CutoverCommand& command,
   std::list<CutoverClients> sessions;             // sockets may use a client for as long as the loop runs
   std::unique_ptr<cutover::Operation> operation;  // outlives the output, because stopping its mirror takes a moment
   try {
+    if (name != "reverse") follow_direction(command, name == "failover", run.report);
+    if (run.report.is_refused()) return output.finish(Outcome::refused);
     sessions.emplace_back(loop, run, command);
     if (name == "reverse" && command.mirror.is_from_file() &&
         loop.run(cutover::is_destination_promoted(sessions.back().context))) {
-      std::swap(command.mirror.source, command.destination);
-      command.mirror.group.clear();
+      turn_around(command);
       sessions.emplace_back(loop, run, command);
     }
     operation = make(sessions.back().context);

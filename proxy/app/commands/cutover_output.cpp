@@ -95,11 +95,12 @@ boost::json::array to_json(const std::map<std::string, cutover::TopicReport>& to
 void CutoverOutput::print_plan(const MirrorCommand& clusters) {
   const auto& source = clusters.mirror.source.bootstrap_servers;
   const auto& destination = clusters.destination.bootstrap_servers;
+  if (!source.empty()) source_ = to_string(source.front());
+  if (!destination.empty()) destination_ = to_string(destination.front());
   clusters_ = command_;
   if (!destination.empty())
-    clusters_ += fmt::format(": {}the destination is {}",
-                             source.empty() ? "" : "the source is " + to_string(source.front()) + ", ",
-                             to_string(destination.front()));
+    clusters_ +=
+        fmt::format(": {}the destination is {}", source.empty() ? "" : "the source is " + source_ + ", ", destination_);
   if (format_ == Format::text) write_lines(stdout, plan_lines(clusters_, report_));
   warnings_printed_ = report_.findings.with(Severity::warning);
   topics_printed_ = topic_lines(report_);
@@ -121,6 +122,8 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
     print(boost::json::serialize(boost::json::object{
         {"command", command_},
         {"result", names.at(static_cast<std::size_t>(outcome))},
+        {"source", value_if(!source_.empty(), source_)},
+        {"destination", value_if(!destination_.empty(), destination_)},
         {"error", value_if(!error.empty(), log::printable(error))},
         {"plan", to_json(report_.plan)},
         {"findings", findings_json(report_.findings.all())},

@@ -21,7 +21,8 @@ class CutoverOutput {
  private:
   std::string command_;
   Format format_;
-  std::string clusters_;  // a line that names them
+  std::string source_, destination_;  // an address of each; empty: unknown
+  std::string clusters_;              // a line that names them
   const cutover::Report& report_;
   std::vector<Finding> warnings_printed_;  // a command can withdraw some after its plan
   std::vector<std::string> topics_printed_;

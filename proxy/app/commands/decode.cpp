@@ -58,6 +58,10 @@ Decoded decode_one(ProducerId pid) {
 
 }  // namespace
 
+std::string describe_pid(ProducerId pid) {
+  return decode_one(pid).text;
+}
+
 int decode(const std::vector<std::string>& texts, Format format) {
   const auto pids = parse_pids(texts);
   if (!pids) return exit_usage;

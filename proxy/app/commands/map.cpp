@@ -4,11 +4,11 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "mapping/cluster_id.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/app/commands/producer_ids.hpp"
 #include "proxy/app/console/commands.hpp"
 #include "proxy/base/output.hpp"
+#include "proxy/state/topic/natural_source.hpp"
 
 namespace proxy {
 namespace {
@@ -38,19 +38,10 @@ Mapped map_one(const mapping::PidMapper& mapper, ProducerId pid) {
 }  // namespace
 
 int map(const MapOptions& options) {
-  auto region = options.region;
-  if (!region) {
-    const auto id = mapping::ClusterId::parse(options.cluster_id);
-    if (!id) {
-      complain(fmt::format("cluster id '{}' is no UUID in 22 characters of base64url: name the source's --region",
-                           options.cluster_id));
-      return exit_usage;
-    }
-    region = id->region().value;
-  }
+  const auto region = options.region.value_or(natural_source(options.cluster_id).region.value);
   const auto pids = parse_pids(options.pids);
   if (!pids) return exit_usage;
-  const mapping::PidMapper mapper({*region});
+  const mapping::PidMapper mapper({region});
   boost::json::array all;
   for (const auto pid : *pids) {
     const auto mapped = map_one(mapper, pid);
@@ -58,8 +49,7 @@ int map(const MapOptions& options) {
     if (options.format == Format::text)
       print(mapped.pid ? fmt::format("{} -> {} {}{}", pid.value, mapped.pid->value, hexadecimal(*mapped.pid), note)
                        : fmt::format("{} -> refused{}", pid.value, note));
-    boost::json::object entry{
-        {"pid", std::to_string(pid.value)}, {"action", mapped.action.data()}, {"region", *region}};
+    boost::json::object entry{{"pid", std::to_string(pid.value)}, {"action", mapped.action.data()}, {"region", region}};
     if (mapped.pid) {
       entry["mapped"] = std::to_string(mapped.pid->value);
       entry["mapped_hex"] = hexadecimal(*mapped.pid);

@@ -2,15 +2,17 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <boost/json/serialize.hpp>
 
-#include "config/topic_template.hpp"
 #include "proxy/app/commands/copy_run.hpp"
 #include "proxy/app/console/text/finding_text.hpp"
 #include "proxy/app/console/text/presentation.hpp"
 #include "proxy/app/service/merge_memory.hpp"
 #include "proxy/app/service/state_mapper.hpp"
 #include "proxy/base/output.hpp"
+#include "proxy/checks/finding_json.hpp"
 #include "proxy/jobs/merge/instance/merge_job.hpp"
+#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 
 namespace proxy {
@@ -23,10 +25,9 @@ std::string topic_lines(const MirrorStatus& status, const std::string& into) {
   for (const auto& problem : status.topic_problems) notes[problem.topic] = fmt::format(" ({})", problem.state_name());
   auto topics = status.topics;
   std::ranges::stable_partition(topics, [&](const TopicStatus& topic) { return notes.contains(topic.name); });
-  const auto renaming = config::TopicTemplate::parse(into.empty() ? config::topic_placeholder : into);
   std::string text;
   for (const auto& topic : std::span(topics).first(std::min(topics.size(), lines_max))) {
-    const auto merged = renaming ? renaming->name_for(topic.name) : into;
+    const auto merged = merged_name(into, topic.name);
     text += fmt::format("  {} -> {}{}\n", log::printable(topic.name), log::printable(merged), notes[topic.name]);
   }
   if (topics.size() > lines_max) text += fmt::format("  and {} more\n", topics.size() - lines_max);
@@ -62,6 +63,25 @@ std::string summary(const CopyResult& result, const std::string& into, double se
                      copied, log::printable(verify_command));
 }
 
+boost::json::object summary_json(const CopyResult& result, const std::string& into, double seconds) {
+  const auto& status = result.status;
+  std::map<std::string, const TopicProblem*> problems;
+  for (const auto& problem : status.topic_problems) problems[problem.topic] = &problem;
+  boost::json::array topics;
+  for (const auto& topic : status.topics) {
+    const auto* problem = problems[topic.name];
+    topics.push_back({{"topic", topic.name},
+                      {"destination_topic", merged_name(into, topic.name)},
+                      {"problem", problem != nullptr ? log::printable(problem->reason) : ""}});
+  }
+  return {{"ok", result.exit_code == exit_done},
+          {"records", status.total.records},
+          {"seconds", seconds},
+          {"problem", log::printable(status.problem)},
+          {"topics", std::move(topics)},
+          {"findings", findings_json(status.findings)}};
+}
+
 }  // namespace
 
 int merge(MergeCommand command, const std::string& verify_command) {
@@ -78,7 +98,10 @@ int merge(MergeCommand command, const std::string& verify_command) {
   };
   const auto result = run_copy(command, command.merge, make_job, [&] { return has_lost_state.load(); });
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - began_at;
-  if (command.is_once && command.format == Format::text && result.exit_code != exit_usage && isatty(STDOUT_FILENO) == 1)
+  if (!command.is_once || result.exit_code == exit_usage) return result.exit_code;
+  if (command.format == Format::json)
+    print(boost::json::serialize(summary_json(result, command.merge.into, taken.count())));
+  else if (isatty(STDOUT_FILENO) == 1)
     print(summary(result, command.merge.into, taken.count(), verify_command));
   return result.exit_code;
 }

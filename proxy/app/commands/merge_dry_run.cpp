@@ -30,10 +30,13 @@ int dry_run(MergeCommand command) {
   boost::json::array topics;
   for (const auto& merge : report.merges)
     for (const auto& [topic, merged] : merge.report.reach.destinations) {
-      if (is_text) print(fmt::format("{}: would be merged into {}", log::printable(topic), log::printable(merged)));
+      const auto* fate = preflight::would_wait(merge.report, topic) ? "would wait to be merged" : "would be merged";
+      if (is_text) print(fmt::format("{}: {} into {}", log::printable(topic), fate, log::printable(merged)));
       topics.push_back({{"topic", topic}, {"destination_topic", merged}});
     }
-  boost::json::object all{{"topics", std::move(topics)}, {"findings", findings_json(report)}};
+  if (is_text) print_plans(report);
+  boost::json::object all{
+      {"topics", std::move(topics)}, {"plan", plans_json(report)}, {"findings", findings_json(report)}};
   if (command.has_trial) all["trial"] = verdict_json(report.trial);
   if (!is_text) print(boost::json::serialize(all));
   print_findings(report);

@@ -25,6 +25,7 @@
 #include "proxy/app/service/file_watch.hpp"
 #include "proxy/app/service/joined_routes.hpp"
 #include "proxy/app/service/reload_socket.hpp"
+#include "proxy/app/service/served_file.hpp"
 #include "proxy/app/service/service.hpp"
 #include "proxy/app/service/supervisor.hpp"
 #include "proxy/base/log.hpp"
@@ -65,7 +66,7 @@ void warn_of_shared_regions(const config::Config& config, const Server& server) 
   };
   for (const auto& source : config.sources) {
     names[cluster_id_of(source)] = source.name;
-    regions.emplace(region_of(source)->value, name_of(cluster_id_of(source)));
+    regions.emplace(region_of(source).value, name_of(cluster_id_of(source)));
   }
   std::map<std::uint32_t, std::set<std::string>> owners, salted;
   const auto registrations = server.store()->registrations();
@@ -320,6 +321,7 @@ int serve(const std::string& config_path, bool joins) {
   // Before any thread starts.
   sigset_t signals = block_signals({SIGTERM, SIGINT, SIGHUP, drain_signal});
   signal(SIGPIPE, SIG_IGN);
+  const ServedFile served(config_path);
   const auto judged = judge_configuration(config_path);
   auto config = accept_configuration(config_path, judged);
   if (!config) {
@@ -348,7 +350,7 @@ int serve(const std::string& config_path, bool joins) {
   for (const auto& source : service.config().sources)
     log::info("source", {{"name", source.name},
                          {"cluster_id", source.cluster_id},
-                         {"region", std::to_string(region_of(source)->value)},
+                         {"region", std::to_string(region_of(source).value)},
                          {"listen", to_string(source.listen)}});
   log::milestone("serving", {{"listeners", std::to_string(service.server().listeners())},
                              {"threads", std::to_string(service.server().threads())},

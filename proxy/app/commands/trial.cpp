@@ -59,7 +59,11 @@ trial::Verdict try_destination(const merge_trial::Needs& needs, const config::Cl
 
 void print_verdict(const trial::Verdict& verdict, const config::Cluster& destination) {
   if (verdict.results.empty()) return;
-  auto text = fmt::format("trial at {}:\n", log::printable(to_string(destination.bootstrap_servers.front())));
+  const auto title = fmt::format("trial at {}:", log::printable(to_string(destination.bootstrap_servers.front())));
+  const auto works = [](const trial::StepResult& one) { return one.outcome == trial::Outcome::works; };
+  if (std::ranges::all_of(verdict.results, works))
+    return print(fmt::format("{} all {} steps work", title, verdict.results.size()));
+  auto text = title + "\n";
   for (const auto& result : verdict.results) {
     const auto& step = result.step;
     const auto lead = fmt::format("  {:<11} {:<8} ", step.name, name_of(result.outcome));

@@ -1,7 +1,9 @@
 #include "proxy/app/commands/wire_environment.hpp"
 
+#include "proxy/app/commands/direction.hpp"
 #include "proxy/app/commands/mirror_common.hpp"
 #include "proxy/app/commands/switch.hpp"
+#include "proxy/app/service/served_file.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
 
@@ -42,8 +44,17 @@ std::unique_ptr<verdict::Connections> connections_of(Command& command, config::C
 
 }  // namespace
 
+std::vector<verdict::Job> WireEnvironment::resolve(const verdict::Job& job) {
+  const auto* command = std::get_if<MirrorCommand>(&job);
+  if (command == nullptr) return {job};
+  return {std::from_range, in_each_direction(*command)};
+}
+
 std::unique_ptr<verdict::Connections> WireEnvironment::connect(verdict::Job& job) {
-  if (auto* command = std::get_if<MergeCommand>(&job)) return connections_of(*command, command->merge);
+  if (auto* command = std::get_if<MergeCommand>(&job)) {
+    command->is_served = command->merge.is_from_file() && !processes_serving(command->merge.place.file).empty();
+    return connections_of(*command, command->merge);
+  }
   auto& command = std::get<MirrorCommand>(job);
   command = from_active_cluster(command);
   return connections_of(command, command.mirror);

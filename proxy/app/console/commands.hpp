@@ -50,6 +50,7 @@ struct CopyCommand {
 
 struct MergeCommand : CopyCommand {
   config::Merge merge;
+  bool is_served = false;  // `serve` runs with its file on this machine
 };
 // Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
 // The summary of `--once` suggests `verify_command`.

@@ -210,6 +210,42 @@ void add_merge_fields(boost::json::object& object, const config::Merge& merge, c
                        {"salts", status.mapping->salts}};
 }
 
+boost::json::object topic_object(const TopicStatus& topic, const char* state, const MirrorStatus& status, Date now) {
+  std::int64_t partitions = 0, blocked = 0, lag = 0;
+  std::chrono::duration<double> behind{};
+  bool is_known = true;
+  for (auto one = status.partitions.lower_bound({topic.name, 0});
+       one != status.partitions.end() && one->first.topic == topic.name; ++one) {
+    ++partitions;
+    blocked += one->second.reason.empty() ? 0 : 1;
+    lag += one->second.lag().value_or(0);
+    behind = std::max<std::chrono::duration<double>>(behind, one->second.behind(now));
+    is_known = is_known && one->second.lag().has_value();
+  }
+  return {{"name", topic.name},
+          {"state", state},
+          {"partitions", partitions},
+          {"partitions_of_all_instances", topic.partitions},
+          {"partitions_blocked", blocked},
+          {"lag_offsets", lag},
+          {"lag_known", is_known && partitions > 0},
+          {"behind_seconds", behind.count()}};
+}
+
+const char* state_name(const TopicStatus& topic, bool is_merged) {
+  if (!is_merged || topic.state != TopicStatus::State::mirroring)
+    return TopicStatus::state_names[static_cast<std::size_t>(topic.state)];
+  return topic.is_paused ? "paused" : "merging";
+}
+
+// Whether the partition that is furthest behind has nothing to copy before an open transaction.
+bool waits_for_transaction(const MirrorStatus& status, Date now) {
+  const auto last =
+      std::ranges::max_element(status.partitions, {}, [now](const auto& entry) { return entry.second.behind(now); });
+  return last != status.partitions.end() && last->second.has_open_transaction &&
+         last->second.position >= last->second.source_stable;
+}
+
 boost::json::object copy_object(const config::Copy& config, const MirrorStatus& status, Date now) {
   const PartitionTotals totals(status, now);
   boost::json::object object{{"name", status.name},
@@ -233,7 +269,12 @@ boost::json::object copy_object(const config::Copy& config, const MirrorStatus& 
   object["refused_topics"] = status.refused_topics;
   auto& source = object["source"].emplace_array();
   for (const auto& address : config.source.bootstrap_servers) source.emplace_back(to_string(address));
-  if (const auto* merge = dynamic_cast<const config::Merge*>(&config))
+  object["waits_for_transaction"] = waits_for_transaction(status, now);
+  const auto* merge = dynamic_cast<const config::Merge*>(&config);
+  auto& topics = object["topics"].emplace_array();
+  for (const auto& topic : status.topics)
+    topics.push_back(topic_object(topic, state_name(topic, merge != nullptr), status, now));
+  if (merge != nullptr)
     add_merge_fields(object, *merge, status, now);
   else
     add_readiness(object, status, now);

@@ -27,7 +27,7 @@ std::set<JoinedRoutes::Route> JoinedRoutes::routes_of(const config::Config& conf
   for (const auto& source : config.sources) {
     auto& host = hosts[source.listen.host];
     if (host.empty()) host = bound_host(source.listen.host);
-    const auto whose = fmt::format("{} of region {}", cluster_id_of(source), region_of(source)->value);
+    const auto whose = fmt::format("{} of region {}", cluster_id_of(source), region_of(source).value);
     const auto listen = to_string(config::HostPort{host, source.listen.port});
     routes.insert({listen, "", source.nodes.by_name ? "the sources that clients name" : whose});
     if (source.nodes.by_name && source.tls) {

@@ -20,6 +20,7 @@
 #include "proxy/base/recent.hpp"
 #include "proxy/jobs/merge/instance/merge_job.hpp"
 #include "proxy/jobs/mirror/instance/mirror_job.hpp"
+#include "proxy/jobs/mirror/lifecycle/direction.hpp"
 #include "proxy/relay/preflight/start_checks.hpp"
 
 namespace proxy {
@@ -303,8 +304,35 @@ void Service::follow_switch() {
   switch_mirror_ = std::move(wanted);
 }
 
+// Runs a mirror in the other direction too, while `reverse` has left it copies to write. The file's own direction keeps
+// running, so that no new topic of its source is overlooked.
+void Service::follow_directions() {
+  Fingerprints wanted;
+  Runners begun;
+  for (const auto& copy : copies_) {
+    if (!copy.has_reversed_topics()) continue;
+    const auto& forward = dynamic_cast<const config::Mirror&>(copy.configuration());
+    const auto back = reversed(forward, config().destination);
+    if (const auto running = reversed_.find(back.name);
+        running == reversed_.end() || running->second != back.fingerprint) {
+      const log::Tag tag(back.kind(), back.name);
+      if (const auto started =
+              begun.emplace_back(std::make_unique<MirrorJob>(back), forward.source, checks_of(back)).start();
+          !started)
+        return log::error(started.error().reason);
+      log::milestone("mirroring in the reversed direction",
+                     {{"source", server_list(back.source.bootstrap_servers)},
+                      {"destination", server_list(forward.source.bootstrap_servers)}});
+    }
+    wanted[back.name] = back.fingerprint;
+  }
+  if (wanted != reversed_) replace_copies(changed(reversed_, wanted), std::move(begun));
+  reversed_ = std::move(wanted);
+}
+
 void Service::look_after() {
   follow_switch();
+  follow_directions();
   std::erase_if(ending_,
                 [](const auto& end) { return end.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   for (auto old = generations_.begin(); std::next(old) != generations_.end();) {

@@ -105,6 +105,7 @@ class Service {
   void keep_counted(const std::string& source, const Counters& counters);
   std::size_t places() const;
   void follow_switch();
+  void follow_directions();
   void take_users(const config::Config& config);
   std::shared_ptr<SharedStore> store_for(const config::Config& config) const;
   static Runners runners_of(const Generation& generation, const std::set<std::string>& names);
@@ -116,8 +117,9 @@ class Service {
   Generations generations_;                // the latest last
   std::map<std::string, Counters> ended_;  // what threads that have ended had counted, by source
   Runners copies_;
-  std::vector<config::Mirror> switch_mirror_;  // none or one; that in `copies_`
-  std::list<std::future<void>> ending_;        // mirrors that hand over what they had; whose thread uses this alone
+  std::vector<config::Mirror> switch_mirror_;      // none or one; that in `copies_`
+  std::map<std::string, std::uint64_t> reversed_;  // the fingerprints of the reversed mirrors in `copies_`, by name
+  std::list<std::future<void>> ending_;            // mirrors that hand over what they had; whose thread uses this alone
 };
 
 // Why a running program cannot take `now` in the place of `before`. Empty: it can.

@@ -7,6 +7,7 @@ namespace proxy::preflight {
 struct ProxyReport : Report {
   std::set<std::int32_t> unusable_brokers;
   bool has_state_topic = false;
+  std::string missing_state_topic = {};  // that the first start would create
 };
 
 // Whether the destination is asked if it would create a missing state topic. A start is about to find that out itself.

@@ -79,7 +79,7 @@ void report_salted_sources(const std::vector<config::Source>& sources, const Reg
   }
   for (const auto& source : sources) {
     const auto id = cluster_id_of(source);
-    const auto region = *region_of(source);
+    const auto region = region_of(source);
     auto& its_owners = owners[region];
     if (its_owners.empty()) its_owners.insert(id);
     const auto other = std::ranges::find_if(its_owners, [&](const auto& owner) { return owner != id; });

@@ -21,6 +21,7 @@
 #include "proxy/kafka/clusters/rdkafka_conf.hpp"
 #include "proxy/relay/server/client_cas.hpp"
 #include "proxy/relay/server/offline_conf.hpp"
+#include "proxy/state/topic/natural_source.hpp"
 
 namespace proxy {
 namespace {
@@ -95,22 +96,19 @@ void check_cluster(const config::Config& config, const config::Destination& clus
 
 }  // namespace
 
-std::optional<mapping::Region> region_of(const config::Source& source) {
-  if (source.region) return mapping::Region{*source.region};
-  if (source.cluster_id.empty()) return mapping::Region{codec::crc32c(std::as_bytes(std::span(source.name)))};
-  const auto id = mapping::ClusterId::parse(source.cluster_id);
-  if (!id) return std::nullopt;
-  return id->region();
+mapping::Region region_of(const config::Source& source) {
+  if (source.region) return {*source.region};
+  if (source.cluster_id.empty()) return {codec::crc32c(std::as_bytes(std::span(source.name)))};
+  return natural_source(source.cluster_id).region;
 }
 
 std::string cluster_id_of(const config::Source& source) {
-  const auto id = mapping::ClusterId::parse(source.cluster_id);
-  return id ? id->text() : source.cluster_id;
+  return natural_source(source.cluster_id).cluster_id;
 }
 
 std::vector<mapping::Source> mapped_sources(const config::Config& config) {
   std::vector<mapping::Source> sources;
-  for (const auto& source : config.sources) sources.push_back({cluster_id_of(source), *region_of(source)});
+  for (const auto& source : config.sources) sources.push_back({cluster_id_of(source), region_of(source)});
   return sources;
 }
 
@@ -148,20 +146,12 @@ std::vector<std::string> Server::check(const config::Config& config) {
                 at->second->name, at->second->cluster_id));
     }
     const auto region = region_of(source);
-    if (!region) {
-      add(source.cluster_id_place,
-          fmt::format(
-              "cluster id '{}' is no UUID in 22 characters of base64url, so no region follows from it: give this "
-              "source a `region` of its own (0 to 4294967295)",
-              source.cluster_id));
-      continue;
-    }
-    const auto [at, is_new] = owners.emplace(region->value, &source);
+    const auto [at, is_new] = owners.emplace(region.value, &source);
     if (!is_new && !config.state)
       add(source.region ? source.region_place : source.cluster_id_place,
           fmt::format("source '{}' has region {} (0x{:08x}), and so has source '{}': their producers would meet, and "
                       "without a state topic nothing keeps them apart; give one of them another `region`",
-                      source.name, region->value, region->value, at->second->name));
+                      source.name, region.value, region.value, at->second->name));
     if (!source.tls) continue;
     const auto& tls = *source.tls;
     const auto& problem =
@@ -201,10 +191,8 @@ Result<> Server::make_upstreams() {
 
 Result<> Server::make_sources() {
   for (const auto& source : config_.sources) {
-    const auto region = region_of(source);
-    if (!region) return failure("source '{}' has no region", source.name);
     auto& made = sources_.emplace_back(
-        SourceContext{sources_.size(), source, source.name, mapping::PidMapper(*region), {}, nullptr});
+        SourceContext{sources_.size(), source, source.name, mapping::PidMapper(region_of(source)), {}, nullptr});
     for (const auto& api : source.deny_apis)
       if (const auto key = denied_api(api.text)) made.denied_apis.push_back(*key);
     if (source.identify) std::ranges::copy(delegation_token_apis, std::back_inserter(made.denied_apis));

@@ -40,7 +40,7 @@ struct Condition {
 };
 
 // The region of a source: the one it is given, or the one that follows from its cluster id; else nothing.
-std::optional<mapping::Region> region_of(const config::Source& source);
+mapping::Region region_of(const config::Source& source);
 
 // Its cluster id as the state topic has it: of a UUID the canonical form.
 std::string cluster_id_of(const config::Source& source);

@@ -10,6 +10,7 @@ from functools import partial
 
 from tests.bench.mirror import (
     backlog_loads,
+    command_load,
     cutover_load,
     distant_merge_loads,
     fast_source_load,
@@ -75,6 +76,8 @@ LOADS = {
     "hub": hub_loads.many_sites,
     "merge-idle-250": partial(distant_merge_loads.idle, topic_count=250),
     "registries-500": first_day_loads.registries,
+    "commands-1": partial(command_load.commands, topic_count=1, target="2 s"),
+    "commands-1000": partial(command_load.commands, topic_count=1000, target="5 s"),
     "check-1000": first_day_loads.check,
     "following-1000": following_loads.many_groups,
     "partitions-500": partial(partition_loads.scaling, partitions=500),

@@ -61,7 +61,7 @@ class EarlierCopies(guide_sites.GuideCase):
         self.run_on(0, "merge")
         write(self.eu, "returned", [*numbered("copied", 10), "later"])
         write(self.hub, "returned", numbered("copied", 10))
-        self.assertRegex(self.run_on(PROBLEM, "verify"), r"(?s)would repeat records.*--to-offset 20 ")
+        self.assertRegex(self.run_on(PROBLEM, "verify"), r"(?s)would repeat records.*returned:0@20")
         admin.commit(self.eu, self.group(), "returned", {0: 20})
         self.assert_adds("ask", ["later"])
 

@@ -200,7 +200,7 @@ class Schemas(unittest.TestCase):
             with self.subTest(cause):
                 output = " ".join(Merge(*words, *flags).verify(exit_code=1).split())
                 self.assertIn(cause, output)
-                self.assertNotRegex(output, r"\d (missing|with a wrong schema)|kafka-consumer-groups")
+                self.assertNotRegex(output, r"\d (missing|with a wrong schema)|position set")
 
     def test_groups_move_finds_the_first_unread_record_in_a_joined_batch_even_without_the_registries(self):
         for site in SITES:

@@ -101,7 +101,7 @@ kafka::Target target_of(const config::Config& config, const config::Merge& merge
 
 CheckedMerge connect_merge(const config::Config& config, const config::Merge& merge, CheckDepth depth) {
   const log::Tag tag(merge.kind(), merge.name);
-  CheckedMerge checked{merge.name};
+  CheckedMerge checked{merge.name, CheckedPart::of(merge)};
   auto& report = checked.report;
   try {
     EventLoop loop;
@@ -239,6 +239,8 @@ CheckReport check_clusters(const config::Config& config, CheckDepth depth) {
   const auto maps_ids = [](const config::Merge& merge) { return !merge.listener; };
   if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids)) {
     auto report = connect_proxy(config, all.nodes);
+    if (!report.missing_state_topic.empty())
+      all.plan.push_back({TopicChange::Kind::create, report.missing_state_topic});
     check_running_listeners(config, report.has_state_topic && !config.switching, report);
     all.add(report);
     if (!report.has(Severity::failure)) all.add(connect_listeners(config));

@@ -6,6 +6,7 @@
 
 #include "proxy/app/console/commands.hpp"
 #include "proxy/app/console/text/finding_text.hpp"
+#include "proxy/app/console/text/plan_output.hpp"
 #include "proxy/base/output.hpp"
 #include "proxy/checks/finding_json.hpp"
 
@@ -47,6 +48,22 @@ bool CheckReport::has(Severity severity) const {
 int CheckReport::exit_code() const {
   if (has(Severity::failure)) return exit_failed;
   return has(Severity::problem) ? exit_findings : exit_done;
+}
+
+void print_plans(const CheckReport& report) {
+  auto text = plan_text("", report.plan);
+  for (const auto& merge : report.merges) text += plan_text(lead_of(merge.part), merge.report.plan);
+  std::fputs(text.c_str(), stdout);
+}
+
+boost::json::array plans_json(const CheckReport& report) {
+  auto all = plan_json(report.plan);
+  for (const auto& merge : report.merges)
+    for (auto& change : plan_json(merge.report.plan)) {
+      if (!merge.part.kind.empty()) change.as_object()[merge.part.kind] = merge.part.name;
+      all.push_back(std::move(change));
+    }
+  return all;
 }
 
 void print_findings(const CheckReport& report) {

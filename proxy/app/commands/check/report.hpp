@@ -20,6 +20,7 @@ struct CheckedPart {
 
 struct CheckedMerge {
   std::string name;
+  CheckedPart part = {};
   preflight::MergeReport report = {};
   bool has_reached_brokers = false;  // of the destination, and not a listener
 };
@@ -35,6 +36,7 @@ struct CheckReport {
   std::map<std::int32_t, config::HostPort> nodes;  // of the destination
   std::vector<CheckedMerge> merges;
   trial::Verdict trial, peer_trial;
+  TopicPlan plan;  // of the state topic
 
   void add(const preflight::CopyReport& report, CheckedPart part = {}) {
     sections.push_back({std::move(part), report});
@@ -43,6 +45,10 @@ struct CheckReport {
   bool has(Severity severity) const;
   int exit_code() const;
 };
+
+// What the merges and listeners would change at the destination. Each merge is judged as if it began first.
+void print_plans(const CheckReport& report);
+boost::json::array plans_json(const CheckReport& report);
 
 // Writes to standard error.
 void print_findings(const CheckReport& report);

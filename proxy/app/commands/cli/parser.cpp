@@ -16,6 +16,10 @@ std::vector<std::string> without_guards(std::vector<std::string> values) {
   return values;
 }
 
+bool has_topics(const Command& command) {
+  return command.operands == Operands::topics || command.operands == Operands::positions;
+}
+
 void declare(CLI::App& app, const Command& command, const std::string& path) {
   app.formatter_fn(
       [&command, path](const CLI::App*, const std::string&, CLI::AppFormatMode) { return help_text(command, path); });
@@ -29,7 +33,7 @@ void declare(CLI::App& app, const Command& command, const std::string& path) {
     else
       app.add_option(option.names);
   }
-  if (command.operands == Operands::topics) app.add_option("topics")->expected(1, -1)->allow_extra_args()->take_all();
+  if (has_topics(command)) app.add_option("topics")->expected(1, -1)->allow_extra_args()->take_all();
   if (command.operands == Operands::file) app.add_option("file");
   if (command.operands == Operands::code) app.add_option("code");
   if (command.operands == Operands::files) app.add_option("file")->expected(1, -1)->allow_extra_args()->take_all();
@@ -58,7 +62,7 @@ int run(const CLI::App& app, const Command& command, Arguments arguments = {}) {
   if (command.operands == Operands::producer_ids) arguments.operands = without_guards(app.remaining());
   for (const auto& operand : arguments.operands)
     if (operand.size() > 2 && operand.starts_with("--")) throw UsageError(unknown_word_message(command, operand));
-  if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
+  if (has_topics(command)) arguments.operands = without_guards(app.get_option("topics")->results());
   if (command.operands == Operands::file || command.operands == Operands::files)
     arguments.operands = without_guards(app.get_option("file")->results());
   if (command.operands == Operands::code) arguments.operands = without_guards(app.get_option("code")->results());

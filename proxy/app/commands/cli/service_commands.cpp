@@ -1,11 +1,13 @@
 #include "config/parse.hpp"
 #include "proxy/app/commands/cli/config_option.hpp"
 #include "proxy/app/commands/configuration.hpp"
+#include "proxy/app/commands/decode_records.hpp"
 #include "proxy/app/commands/demo.hpp"
 #include "proxy/app/commands/state_backup.hpp"
 #include "proxy/app/commands/state_list.hpp"
 #include "proxy/app/console/options/copy_options.hpp"
 #include "proxy/app/service/reload_socket.hpp"
+#include "proxy/app/service/served_file.hpp"
 #include "proxy/base/output.hpp"
 
 namespace proxy::cli {
@@ -20,13 +22,33 @@ int run_serve(const Arguments& arguments) {
   return serve(config_path(arguments), arguments.has("--join"));
 }
 
-int run_reload(const Arguments& arguments) {
-  const auto process = Arguments::parsed("--process", arguments.required("--process"), [](std::string_view text) {
+std::vector<pid_t> processes_to_reload(const Arguments& arguments) {
+  if (arguments.has("--config") == arguments.has("--process"))
+    throw UsageError("either --config or --process is required");
+  if (arguments.has("--config")) return processes_serving(arguments.value("--config"));
+  return {static_cast<pid_t>(Arguments::parsed("--process", arguments.value("--process"), [](std::string_view text) {
     return config::parse_number(text, 1, std::numeric_limits<pid_t>::max());
-  });
-  const auto reloaded = request_reload(static_cast<pid_t>(process));
-  if (!reloaded) complain(reloaded.error().reason);
-  return reloaded ? exit_done : exit_failed;
+  }))};
+}
+
+int run_reload(const Arguments& arguments) {
+  const auto processes = processes_to_reload(arguments);
+  if (processes.empty())
+    complain("no `mirrorpid serve` runs with " + arguments.value("--config") +
+             " here: run this command on its machine or in its container, with the path that it was given");
+  int exit_code = processes.empty() ? exit_failed : exit_done;
+  for (const auto process : processes)
+    if (const auto reloaded = request_reload(process); !reloaded) {
+      complain(reloaded.error().reason);
+      exit_code = exit_failed;
+    }
+  return exit_code;
+}
+
+int run_decode(const Arguments& arguments) {
+  const auto file = read_configuration(arguments);
+  return file ? decode_records(*file, arguments.operands, arguments.format())
+              : decode(arguments.operands, arguments.format());
 }
 
 int run_check(const Arguments& arguments) {
@@ -44,7 +66,7 @@ int run_health(const Arguments& arguments) {
 }
 
 int run_map(const Arguments& arguments) {
-  if (!arguments.has("--cluster-id") && !arguments.has("--region"))
+  if (arguments.value("--cluster-id").empty() && !arguments.has("--region"))
     throw UsageError("--cluster-id or --region is required");
   MapOptions options{arguments.value("--cluster-id"), std::nullopt, arguments.operands, arguments.format()};
   arguments.read("--region", options.region, config::parse_region);
@@ -121,9 +143,10 @@ std::vector<Command> service_commands() {
       {.name = "reload",
        .summary = "Make `serve` read its file again, and fail if it refuses it",
        .task = Task::proxy,
-       .usages = {"--process NUMBER"},
-       .options = {{"--process", "NUMBER", "The process ID of `serve`, which must run as the same user"}},
-       .examples = {"reload --process 4711"},
+       .usages = {"--config FILE", "--process NUMBER"},
+       .options = {{"-c,--config", "FILE", "The file of `serve`, which must run on this machine as the same user"},
+                   {"--process", "NUMBER", "Its process ID instead"}},
+       .examples = {"reload --config mirrorpid.yaml"},
        .run = run_reload},
       {.name = "check",
        .summary = "Validate a configuration file and report all problems",
@@ -155,13 +178,13 @@ std::vector<Command> service_commands() {
        .examples = {"map --region 42 5 1000"},
        .run = run_map},
       {.name = "decode",
-       .summary = "Split mapped producer IDs into their fields",
+       .summary = "Name the source of a stored record, or split mapped producer IDs",
        .task = Task::inspect,
-       .usages = {"[OPTIONS] PID..."},
-       .options = {format_option()},
+       .usages = {"--config FILE [OPTIONS] TOPIC:PARTITION@OFFSET...", "[OPTIONS] PID..."},
+       .options = {{"-c,--config", "FILE", "YAML file whose destination has the records"}, format_option()},
        .operands = Operands::producer_ids,
-       .examples = {"decode 0x8000001500000005"},
-       .run = [](const Arguments& arguments) { return decode(arguments.operands, arguments.format()); }},
+       .examples = {"decode --config mirrorpid.yaml orders:0@344", "decode 0x8000001500000005"},
+       .run = run_decode},
       {.name = "state",
        .summary = "List, back up or restore the state topic",
        .task = Task::inspect,

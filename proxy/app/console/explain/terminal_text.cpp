@@ -63,7 +63,7 @@ std::string without_markup(std::string_view rest, std::vector<std::string>& targ
 }
 
 std::string wrapped(std::string_view lead, std::string_view text) {
-  return wrap_text(lead, text, terminal_width, Unbroken::words_and_code);
+  return wrap_text(lead, text);
 }
 
 // An item is a cause, and the item nested in it is its remedy. No empty line parts the two.

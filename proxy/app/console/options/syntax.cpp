@@ -76,6 +76,11 @@ std::string help_text(const Command& command, const std::string& path) {
                                           "Regular expressions that match whole topic names, separated by spaces or "
                                           "commas; '.*' selects all topics",
                                           option_indent);
+  if (command.operands == Operands::positions)
+    text += "\nArguments:\n" + help_entry("TOPIC[:PARTITION]@WHERE...",
+                                          "A topic of the source, one or all of its partitions, and the next offset to "
+                                          "merge. `current` confirms the position",
+                                          option_indent);
   if (command.operands == Operands::producer_ids)
     text += "\nArguments:\n" + help_entry("PID...", "Producer IDs, decimal or hexadecimal with 0x", option_indent);
   if (command.operands == Operands::code)

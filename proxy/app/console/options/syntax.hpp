@@ -51,7 +51,7 @@ struct Option {
   std::string long_name() const { return names.substr(names.rfind("--")); }
 };
 
-enum class Operands { none, topics, producer_ids, file, files, code };
+enum class Operands { none, topics, positions, producer_ids, file, files, code };
 
 // The heading under which the program's help lists a command.
 enum class Task { none, proxy, merge, mirror, move, inspect };
@@ -74,6 +74,7 @@ Option log_level_option();
 
 Command merge_command();
 Command groups_command();
+Command position_command();
 Command import_command();
 Command import_offsets_command();
 std::vector<Command> mirror_commands();

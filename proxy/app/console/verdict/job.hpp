@@ -37,7 +37,8 @@ struct JobReport {
   std::string kind, name;
   Checklist checklist = {};
   int exit_code = exit_failed;
-  boost::json::object json = {};  // empty if the job could not be inspected at all
+  boost::json::object json = {};              // empty if the job could not be inspected at all
+  std::string source = {}, destination = {};  // of a mirror: an address of each
   // What the report was made from. Findings are those of a mirror's `status`.
   std::variant<std::monostate, Findings, inspect::MergeStatus, inspect::MergeVerification> facts = {};
 };
@@ -46,8 +47,9 @@ inline int exit_code_of(Outcome outcome) {
   return std::array{exit_done, exit_findings, exit_failed}.at(static_cast<std::size_t>(outcome));
 }
 
-inline constexpr const char* merged_hint =
-    "These are judged as a mirror's copies. If a merge writes them, add --merged.\n";
+// Throws std::invalid_argument if a command line takes a merged topic for a mirror's copy. It goes by the clients'
+// metadata.
+Async<> require_no_merged_topics(const MirrorCommand& command, Connections& clusters);
 
 // These fill in the report. They throw std::runtime_error if a cluster cannot be used, and std::invalid_argument if
 // the job's settings make no sense.

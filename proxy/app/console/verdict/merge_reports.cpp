@@ -31,7 +31,7 @@ std::string findings_text(const Findings& findings) {
 std::string lag_row(const std::string& name, const auto&... cells) {
   constexpr std::size_t name_width = 28;
   const bool fits = name.size() <= name_width;
-  return (fits ? "" : wrap_text("", name)) +
+  return (fits ? "" : name + "\n") +
          fmt::format("{:<28} {:<8} {:>10} {:>10} {:>8} {:>7}\n", fits ? name : "", cells...);
 }
 
@@ -52,7 +52,8 @@ boost::json::object lag_json(const inspect::MergedTopicStatus& topic) {
                           {"doubts", one.doubts}});
   return {{"topic", topic.name},
           {"destination_topic", topic.destination},
-          {"running", topic.is_being_merged},
+          {"running", topic.is_being_merged()},
+          {"state", topic.state_name()},
           {"lag_offsets", topic.lag()},
           {"behind_seconds", seconds_json(topic.behind_ms())},
           {"doubts", topic.doubts()},
@@ -72,7 +73,7 @@ std::string group_rows(const std::vector<FollowingGroup>& groups) {
 std::string status_text(const inspect::MergeStatus& status) {
   auto text = lag_row("topic", "state", "partitions", "lag", "behind", "doubts");
   for (const auto& topic : status.topics)
-    text += lag_row(topic.name, topic.is_being_merged ? "running" : "stopped", partitions_text(topic),
+    text += lag_row(topic.name, topic.state_name(), partitions_text(topic),
                     count_text(static_cast<std::uint64_t>(topic.lag()), 10), age_text(topic.behind_ms(), "?"),
                     topic.doubts());
   text += group_rows(status.groups);
@@ -203,7 +204,9 @@ std::string verification_text(const inspect::MergeVerification& result) {
 }  // namespace
 
 Async<> report_status(const MergeCommand& command, Connections& clusters, const Printer& print, JobReport& report) {
-  auto status = co_await inspect::merge_status(command.merge, clusters.source(), clusters.destination());
+  auto status =
+      co_await inspect::merge_status(command.merge, clusters.source(), clusters.destination(),
+                                     command.is_served ? inspect::Activity::starting : inspect::Activity::stopped);
   print(status_text(status));
   report.checklist = checklist_of(status);
   auto& topics = report.json["topics"].emplace_array();

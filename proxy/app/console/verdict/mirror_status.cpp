@@ -58,7 +58,7 @@ std::string topic_table(const Facts& result) {
   constexpr std::size_t name_width = 28;
   const auto row = [](const std::string& name, const auto&... cells) {
     const bool fits = name.size() <= name_width;
-    return (fits ? "" : wrap_text("", name)) +
+    return (fits ? "" : name + "\n") +
            fmt::format("{:<28} {:<10} {:>10} {:>10} {:>8} {:>9}\n", fits ? name : "", cells...);
   };
   auto text = row("topic", "state", "partitions", "lag", "behind", "data age");
@@ -143,9 +143,8 @@ Async<> report_status(const MirrorCommand& command, Connections& clusters, const
   const auto result = co_await assessment::survey(request, clusters.source(), clusters.destination(), probe);
   auto findings = assess(result);
   const Verdict verdict(findings);
-  const auto is_no_copy = [](const Finding& one) { return one.type->code == std::string_view("diverged"); };
+  if (!verdict.reasons.empty() && result.has_source()) co_await require_no_merged_topics(command, clusters);
   print(to_text(result, verdict));
-  if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy)) print(merged_hint);
   report.json = to_json(result, verdict);
   for (const auto& topic : result.topics) {
     report.checklist.expect(topic.topic.name);

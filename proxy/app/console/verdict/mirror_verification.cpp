@@ -85,6 +85,8 @@ std::size_t note_all(const verification::Verdict& verdict, Checklist& checklist)
 
 Async<> report_verification(const MirrorCommand& command, Connections& clusters, const Printer& print,
                             JobReport& report) {
+  co_await fetch_selection(command.mirror, clusters.source(), clusters.destination());
+  co_await require_no_merged_topics(command, clusters);
   boost::json::array rows;
   const verification::Observer observer{[&](const TopicPartition& partition, const ReadBudget& budget) {
                                           return show_progress(clusters.source().scheduler(), partition, budget);
@@ -100,9 +102,6 @@ Async<> report_verification(const MirrorCommand& command, Connections& clusters,
   print_text(print, groups);
   const auto differences = note_all(verdict, report.checklist);
   report.exit_code = exit_code_of(report.checklist.summary().outcome);
-  if (differences > 0 && !command.mirror.is_from_file() &&
-      clusters.destination().metadata().topics.contains(positions_topic_name))
-    print(merged_hint);
   if (differences > 0) print(count_of(differences, "difference") + "\n");
   if (report.exit_code == exit_done) print("the same\n");
   if (verdict.differences.empty() && report.exit_code == exit_failed) co_return;

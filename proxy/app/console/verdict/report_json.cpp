@@ -19,6 +19,7 @@ boost::json::object checklist_json(const JobReport& job) {
 
 boost::json::object job_json(const JobReport& job) {
   boost::json::object json{{"name", job.name}, {"ok", job.exit_code == exit_done}};
+  if (!job.source.empty()) json.insert({{"source", job.source}, {"destination", job.destination}});
   json.insert(job.json.begin(), job.json.end());
   if (job.exit_code != exit_done && job.exit_code != exit_findings)
     json["error"] = log::printable(job.checklist.summary().reason);

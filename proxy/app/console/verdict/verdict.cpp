@@ -19,6 +19,16 @@ int worse_exit_code(int one, int other) {
   return *std::max(std::ranges::find(order, one), std::ranges::find(order, other));
 }
 
+void note_direction(const MirrorCommand& command, const Printer& print, JobReport& report) {
+  const auto& sources = command.mirror.source.bootstrap_servers;
+  const auto& destinations = command.destination.bootstrap_servers;
+  if (sources.empty() || destinations.empty()) return;
+  report.source = to_string(sources.front());
+  report.destination = to_string(destinations.front());
+  if (command.mirror.origin == config::Origin::mirrors)
+    print(fmt::format("The source is {}, and the destination is {}.\n", report.source, report.destination));
+}
+
 // `whole` is the job as its file has it, if the command line may have narrowed it to nothing. Then there is no report.
 std::optional<JobReport> check_job(Question question, Job& job, const config::Copy* whole, Environment& environment,
                                    const Printer& print) {
@@ -26,6 +36,7 @@ std::optional<JobReport> check_job(Question question, Job& job, const config::Co
   const log::Tag tag(copy_of(job).kind(), report.name);
   try {
     const auto clusters = environment.connect(job);
+    if (const auto* command = std::get_if<MirrorCommand>(&job)) note_direction(*command, print, report);
     const auto start = [&](const auto& command) {
       return question == Question::status ? report_status(command, *clusters, print, report)
                                           : report_verification(command, *clusters, print, report);
@@ -95,7 +106,8 @@ std::string explain_line(const Report& report) {
 
 Report give_verdict(Question question, const cli::Arguments& arguments, const std::optional<config::Config>& file,
                     Environment& environment) {
-  auto candidates = list_jobs(arguments, file);
+  std::vector<Job> candidates;
+  for (const auto& job : list_jobs(arguments, file)) candidates.append_range(environment.resolve(job));
   const bool is_text = arguments.format() == Format::text, has_several = candidates.size() > 1;
   const bool is_narrowed = has_several && (!arguments.operands.empty() || arguments.has("--exclude"));
   const Printer print = [&](const std::string& text) {

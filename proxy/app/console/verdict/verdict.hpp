@@ -12,6 +12,8 @@ class Environment {
  public:
   virtual ~Environment() = default;
 
+  // A file's mirror can have a job for each direction.
+  virtual std::vector<Job> resolve(const Job& job) { return {job}; }
   // May complete the job, for example from its client files. Throws as report_status() does.
   virtual std::unique_ptr<Connections> connect(Job& job) = 0;
   // Whole lines, for standard output.

@@ -293,6 +293,11 @@ bool Runner::has_ended() const {
   return status_.outcome != MirrorOutcome::running;
 }
 
+bool Runner::has_reversed_topics() const {
+  const std::lock_guard lock(mutex_);
+  return status_.has_reversed_topics;
+}
+
 MirrorStatus Runner::status() const {
   const std::lock_guard lock(mutex_);
   return status_;

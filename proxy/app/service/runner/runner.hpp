@@ -30,7 +30,8 @@ class Runner {
   const config::Copy& configuration() const { return job_->config(); }
   kafka::Target target() const { return job_->target(); }
   MirrorStatus status() const;  // a recent snapshot; thread-safe
-  bool has_ended() const;       // by itself; the status has the outcome
+  bool has_reversed_topics() const;
+  bool has_ended() const;  // by itself; the status has the outcome
 
  private:
   class Run;

@@ -99,6 +99,8 @@ struct TopicStatus {
   bool is_incomplete = false;  // a partition of this instance lacks records from before its copy began
   bool is_released = false;
   bool may_lack_tombstones = false;
+  bool is_paused = false;
+  std::int32_t partitions = 0;  // at the source, of all instances
 };
 
 // A topic of a merge that needs attention.
@@ -184,8 +186,9 @@ struct MirrorStatus {
   bool has_foreign_member = false;        // in the instances' group
   std::set<std::string> stuck_backfills;  // by the names of the copies
   std::optional<MappingStatus> mapping;
-  std::vector<Finding> findings;  // of a merge; their subject is a topic, or they have none
-  bool is_retired = false;        // every topic has been promoted
+  std::vector<Finding> findings;     // of a merge; their subject is a topic, or they have none
+  bool is_retired = false;           // every topic has been promoted
+  bool has_reversed_topics = false;  // whose copies are at the source
 
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
   std::string topic_summary() const {

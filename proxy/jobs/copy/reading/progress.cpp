@@ -65,12 +65,16 @@ void PartitionProgress::fetched(const kafka::Fetched& response) {
   if (status_.position >= response.last_stable_offset) succeeded();
 }
 
-void PartitionProgress::sending(const Write& write) {
-  is_padding_next_ = false;
-  if (has_record_timestamp_ || write.kind != Write::Kind::records) return;
-  const auto timestamp = codec::load<codec::RecordBatchHeader>(write.batch).max_timestamp.value();
+void PartitionProgress::saw_waiting_batch(std::int64_t timestamp) {
+  if (has_record_timestamp_) return;
   has_record_timestamp_ = timestamp > 0;
   if (has_record_timestamp_) status_.reached_timestamp = std::min(status_.reached_timestamp, timestamp);
+}
+
+void PartitionProgress::sending(const Write& write) {
+  is_padding_next_ = false;
+  if (write.kind == Write::Kind::records)
+    saw_waiting_batch(codec::load<codec::RecordBatchHeader>(write.batch).max_timestamp);
 }
 
 void PartitionProgress::written(const Write& write) {

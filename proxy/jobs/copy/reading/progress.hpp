@@ -19,6 +19,7 @@ class PartitionProgress {
   void saw_source_end(std::int64_t high_watermark);
   void lost_source_end();
   void fetched(const kafka::Fetched& response);
+  void saw_waiting_batch(std::int64_t timestamp);
   void sending(const Write& write);
   void written(const Write& write);
   void measured(const std::optional<HoleRates>& rates);

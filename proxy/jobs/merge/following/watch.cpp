@@ -53,6 +53,23 @@ Async<> GroupWatch::read(const MergedTopics& topics, GroupNames names) {
   }
   std::erase_if(groups_, [this](const auto& entry) { return !reading_.groups.contains(entry.first); });
   for (const auto& entry : reading_.groups) update(groups_[entry.first], entry.second);
+  std::vector<Async<>> pending;
+  for (auto& [name, group] : groups_)
+    if (!group.foreign_topics.empty() && !group.lags.empty()) pending.push_back(excuse_if_moved(name, group));
+  for (auto& one : pending) co_await one;
+}
+
+// Once its application runs at the destination, the offsets that the group has left at the source are not due there.
+Async<> GroupWatch::excuse_if_moved(std::string name, Group& group) {
+  const kafka::Group asked{std::move(name)};
+  try {
+    const auto description = co_await clusters_.destination.describe_group(asked);
+    if (description.members.empty()) co_return;
+    group.lags.clear();
+    group.unreached.clear();
+  } catch (const kafka::Error& error) {
+    log::debug(error.what());  // it stays behind
+  }
 }
 
 void GroupWatch::note_unread(Group& group, std::vector<Lag> lags) const {

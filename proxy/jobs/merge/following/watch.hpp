@@ -55,6 +55,7 @@ class GroupWatch {
   };
 
   Async<> read(const MergedTopics& topics, GroupNames names);
+  Async<> excuse_if_moved(std::string name, Group& group);
   void update(Group& group, const GroupFacts& facts) const;
   void note_unread(Group& group, std::vector<Lag> lags) const;
   Lag explained(Lag lag, const Group& group) const;

@@ -5,8 +5,8 @@
 
 #include "config/patterns.hpp"
 #include "proxy/jobs/merge/import/import_rules.hpp"
+#include "proxy/jobs/merge/import/merge_group.hpp"
 #include "proxy/jobs/merge/inspect/verify/verify.hpp"
-#include "proxy/jobs/merge/model/groups.hpp"
 
 namespace proxy::offset_import {
 namespace {
@@ -97,26 +97,14 @@ Async<std::set<TopicPartition>> newer_than_offsets(kafka::Client& source,
   co_return newer;
 }
 
-// A coordinator refuses a commit from outside while the group has any member, whichever topics that merges.
-Async<> require_stopped_merge(MergeClusters& clusters, ImportPlan& plan) {
-  const auto foreign = co_await judge_group(clusters);
-  if (foreign && foreign->severity == Severity::problem)
-    co_return plan.refuse(refused::members, foreign->message, foreign->remedy);
-  const auto types = co_await group_move::list_group_types(clusters.source);
-  const auto state = co_await group_move::read_group_state(clusters.source, types, clusters.group);
-  if (state.members > 0)
-    plan.refuse(refused::members,
-                fmt::format("the merge is running, or another merge with its group {}", clusters.group),
-                "Stop all their instances; one that was killed stays in the group until its session times out");
-}
-
 Async<> plan_partitions(MergeClusters& clusters, const CopierOffsets& offsets, ImportPlan& plan) {
   auto selection = select_topics(clusters.config, "", clusters.source.metadata(), {});
   co_await inspect::require_own_source_id(clusters, selection);
   for (const auto& pattern : selection.unmatched)
     if (const auto name = config::as_topic_name(pattern); name && !matches(clusters.config.exclude, *name))
       plan.unlisted.push_back(*name);
-  co_await require_stopped_merge(clusters, plan);
+  const auto running = co_await find_running_merge(clusters);
+  if (running) plan.refuse(*running->type, running->message, running->remedy);
 
   inspect::TopicList list;
   auto partitions = co_await survey(clusters, selection, list, inspect::NewTopics::as_they_are);
@@ -134,21 +122,11 @@ Async<> plan_partitions(MergeClusters& clusters, const CopierOffsets& offsets, I
   }
 }
 
-// A coordinator stores one request as one batch, which has a size limit.
 Async<> commit_positions(kafka::Client& source, const ImportPlan& plan) {
-  constexpr std::size_t partitions_max = 1000;
-  std::vector<kafka::GroupOffsets> requests;
-  for (const auto& one : plan.partitions) {
-    if (!one.position) continue;
-    if (requests.empty() || requests.back().size() == partitions_max) requests.emplace_back();
-    requests.back()[one.partition] = imported_commit(*one.position);
-  }
-  const kafka::Group group{plan.group};
-  const kafka::SendGuard always = [] { return true; };
-  for (const auto& offsets : requests) {
-    const auto errors = co_await source.commit_offsets(group, offsets, always);
-    if (!errors.empty()) throw kafka::Error(errors.begin()->second);
-  }
+  kafka::GroupOffsets offsets;
+  for (const auto& one : plan.partitions)
+    if (one.position) offsets[one.partition] = imported_commit(*one.position);
+  return commit_from_outside(source, plan.group, std::move(offsets));
 }
 
 // Retention may go on meanwhile.

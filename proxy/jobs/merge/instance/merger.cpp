@@ -219,20 +219,35 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
     const auto commit = find_commit(*commits, partition);
     const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
     const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
-    if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+    const MergeRoute route{clusters_, partition, clusters_.destination_of(partition), *settings};
+    if (position > log_end) throw beyond_log_end(route, position, log_end);
     first_doubts_.try_emplace(partition, commit && commit->details ? commit->details->doubts : 0);
     if (position >= target && commit->details) {
       // If the owner was killed, nobody watches for its late requests until the group has noticed that.
       if (!commit->details->watches.empty() &&
           clusters_.scheduler.now() < began_at_ + 2 * clusters_.config.session_timeout)
         co_return -1;
-      const MergeRoute route{clusters_, partition, clusters_.destination_of(partition), *settings};
       co_return co_await confirm_commit(route, position, *commit->details);
     }
     co_return position;
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     throw FatalError(error.what());
+  }
+}
+
+void Merger::add_paused_topics(MirrorStatus& status) const {
+  const std::chrono::system_clock::time_point now(std::chrono::milliseconds(clusters_.scheduler.timestamp()));
+  for (const auto& topic : status.topics) {
+    const auto settings = topic.is_paused ? topics_.settings({topic.name, 0}) : nullptr;
+    if (!settings) continue;
+    std::chrono::milliseconds behind{};
+    for (auto one = status.partitions.lower_bound({topic.name, 0});
+         one != status.partitions.end() && one->first.topic == topic.name; ++one) {
+      behind = std::max(behind, one->second.behind(now));
+      one->second.waiting_for = Bottleneck::none;
+    }
+    status.findings.push_back(paused_topic(topic.name, settings->source_retention, behind));
   }
 }
 
@@ -253,7 +268,8 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
     if (topic.is_left_out()) continue;
     using State = TopicStatus::State;
     const auto state = topic.settings ? State::mirroring : topic.refusal.empty() ? State::starting : State::refused;
-    status.topics.push_back({name, state});
+    status.topics.push_back(
+        {.name = name, .state = state, .is_paused = clusters_.is_paused(name), .partitions = topic.partitions});
     if (state == State::refused) problems[name] = {name, TopicProblem::State::refused, topic.refusal};
     if (state == State::starting && !topic.delay.empty())
       problems[name] = {name, TopicProblem::State::waiting, topic.delay};
@@ -289,6 +305,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
       problems[partition.topic] = {partition.topic, state,
                                    fmt::format("partition {}: {}", partition.partition, one.explanation())};
   }
+  add_paused_topics(status);
   if (follower_) {
     status.following_groups = follower_->report().groups;
     std::ranges::copy(follower_->report().findings, std::back_inserter(status.findings));

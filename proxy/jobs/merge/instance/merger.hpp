@@ -38,6 +38,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   };
 
   void update_slots();
+  void add_paused_topics(MirrorStatus& status) const;
   Async<Beginning> find_beginning(const MergeRoute& route);
   std::set<std::string> busy_topics();
   void retire(Slot& slot);

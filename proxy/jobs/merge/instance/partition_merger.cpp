@@ -42,12 +42,18 @@ Async<bool> PartitionMerger::close() {
 }
 
 Async<> PartitionMerger::run() {
-  while (state_.progress.status().state != PartitionStatus::State::stopped) {
+  const bool is_paused = state_.clusters.is_paused(state_.route.from.topic);
+  for (bool has_rested = false; state_.progress.status().state != PartitionStatus::State::stopped;) {
     try {
       if (state_.must_start_over()) state_.forget_position();
       const auto logs = co_await find_leaders();
       const auto tail = co_await recovery_.run(logs);
-      co_await sender_.run(logs, tail);
+      if (is_paused) {
+        co_await rest(logs.source, has_rested);
+        has_rested = true;
+      } else {
+        co_await sender_.run(logs, tail);
+      }
     } catch (const std::exception&) {
       handle(std::current_exception());
     }
@@ -55,6 +61,17 @@ Async<> PartitionMerger::run() {
     const auto pause = state_.progress.status().is_stuck ? 3000ms : state_.progress.failing_for() < 3s ? 100ms : 1000ms;
     co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(pause));
   }
+}
+
+// A paused partition only repeats its recovery, which measures the lag and notices what the source deletes.
+Async<> PartitionMerger::rest(LogView source, bool has_rested) {
+  auto& progress = state_.progress;
+  progress.advanced(progress.status().position);
+  if (!has_rested && progress.status().lag() > 0) {
+    const auto waiting = co_await batch_from(source, progress.status().position);
+    if (waiting) progress.saw_waiting_batch(waiting->header.max_timestamp);
+  }
+  co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(5s));
 }
 
 void PartitionMerger::handle(const std::exception_ptr& error) {

@@ -22,6 +22,7 @@ class PartitionMerger {
 
  private:
   Async<> run();
+  Async<> rest(LogView source, bool has_rested);
   void handle(const std::exception_ptr& error);
   Async<LogPair> find_leaders();
 

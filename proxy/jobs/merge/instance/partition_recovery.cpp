@@ -89,7 +89,7 @@ Async<Tail> PartitionRecovery::check_source(LogPair logs) {
   if (state_.progress.status().position > end) {
     const auto log_end = co_await log_end_offset(source);
     if (state_.progress.status().position > log_end)
-      throw beyond_log_end(state_.clusters.group, state_.progress.status().position, log_end);
+      throw beyond_log_end(state_.route, state_.progress.status().position, log_end);
   }
   co_await check_destination(logs.destination);
   if (state_.epoch < 0 || state_.progress.status().position < tail.source_start) state_.epoch = source.leader.epoch;

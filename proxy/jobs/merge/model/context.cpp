@@ -118,6 +118,32 @@ std::string MergeClusters::setting(std::string_view key) const {
   return flag;
 }
 
+std::string MergeClusters::position_command(const std::vector<std::string>& positions) const {
+  std::string command = "mirrorpid position set";
+  const auto add = [&](const char* option, const std::string& value) {
+    if (!value.empty())
+      command += fmt::format(" {}{}{}", option, value.starts_with('-') ? "=" : " ", shell_word(value));
+  };
+  if (config.is_from_file()) {
+    add("--config", config.place.file.empty() ? "FILE" : config.place.file);
+    add("--merge", config.name);
+  } else {
+    add("--from", to_string(source.cluster().bootstrap_servers().front()));
+    add("--source-config", source.cluster().client_file());
+    add("--to", to_string(destination.cluster().bootstrap_servers().front()));
+    add("--destination-config", destination.cluster().client_file());
+    add("--source-id", config.source_id);
+    add("--into", config.into);
+    add("--partitions", config.partitions ? std::to_string(*config.partitions) : "");
+    // See new_name(): this command may name only some of the topics.
+    if (!config.group.empty() || (!config.into.empty() && matches(config.topics, config.into)))
+      add("--instance-group", group);
+  }
+  if (std::ranges::any_of(positions, [](const std::string& one) { return one.starts_with('-'); })) command += " --";
+  for (const auto& position : positions) command += " " + position;
+  return command;
+}
+
 std::string MergeClusters::accepting(const FindingType& type) const {
   return config.is_from_file() ? fmt::format("`accept: [{}]`", type.code) : fmt::format("--accept {}", type.code);
 }
@@ -131,9 +157,7 @@ Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, s
 }
 
 std::string MergeRoute::reset_command(const std::string& where) const {
-  return fmt::format("{} --reset-offsets --group={} --topic={}:{} {} --execute",
-                     clusters.source.cluster().tool_command("kafka-consumer-groups.sh"), shell_word(clusters.group),
-                     shell_word(from.topic), from.partition, where);
+  return clusters.position_command({fmt::format("{}:{}@{}", from.topic, from.partition, where)});
 }
 
 Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic) {
@@ -145,11 +169,11 @@ Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::
   }
 }
 
-FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end) {
+FatalError beyond_log_end(const MergeRoute& route, std::int64_t position, std::int64_t log_end) {
   return FatalError(
       fmt::format("the source's log ends at offset {}, before the position {}, so it has lost records. Stop all "
-                  "instances, and choose where to continue with kafka-consumer-groups.sh --reset-offsets --group={}",
-                  log_end, position, shell_word(group)));
+                  "instances, and choose where to continue: {}",
+                  log_end, position, route.reset_command("OFFSET")));
 }
 
 std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,

@@ -3,6 +3,7 @@
 #include "config/types/merge.hpp"
 #include "proxy/base/record_budget.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/model/selection.hpp"
 #include "proxy/jobs/copy/reading/context.hpp"
 #include "proxy/jobs/merge/model/id_mapper.hpp"
 #include "proxy/jobs/merge/model/moves.hpp"
@@ -57,12 +58,15 @@ class MergeClusters {
   }
   // Whether `topics` has the name itself, and not only a pattern that matches it.
   bool names_literally(const std::string& topic) const;
+  bool is_paused(const std::string& topic) const { return matches(config.paused, topic); }
   // Whether the source is the destination, or cannot be told from it.
   bool is_one_cluster() const;
   // Whether one of `source_positions` is that of a merge from the destination.
   bool is_from_destination(const PositionKey& key, const StoredPosition& position) const;
   // How the user writes a setting: as a flag, or as a key of the file.
   std::string setting(std::string_view key) const;
+  // The command with which an operator sets these positions, each written TOPIC:PARTITION@WHERE.
+  std::string position_command(const std::vector<std::string>& positions) const;
   // Whether the operator lets the merge go on despite such a finding, and how to write that.
   bool accepts(const FindingType& type) const { return config.accepted.contains(type.code); }
   std::string accepting(const FindingType& type) const;
@@ -134,7 +138,7 @@ struct MergeRoute {
   const OriginTable* former_ids = nullptr;  // set to search for what was merged under another source id
 
   PositionKey key() const { return {to.topic, clusters.source_id, from}; }
-  // The command with which an operator sets the position.
+  // The command with which an operator sets the position to an offset, `earliest` or `current`.
   std::string reset_command(const std::string& where) const;
 
   // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
@@ -144,7 +148,7 @@ struct MergeRoute {
 // Nothing: the topic may not be described.
 Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
 
-FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
+FatalError beyond_log_end(const MergeRoute& route, std::int64_t position, std::int64_t log_end);
 
 std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
                                std::int32_t needed);

@@ -25,6 +25,7 @@ inline constexpr FindingType repartition_topic{"repartition_topic"};
 inline constexpr FindingType topic_deleted{"topic_deleted"};
 inline constexpr FindingType searching{"searching"};
 inline constexpr FindingType shared_registry{"shared_registry"};
+inline constexpr FindingType paused{"paused"};
 inline constexpr FindingType destination_unsupported{"destination_unsupported"};
 
 // Of the groups that follow it.

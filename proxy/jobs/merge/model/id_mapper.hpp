@@ -1,17 +1,10 @@
 #pragma once
-#include "codec/crc32c.hpp"
-#include "mapping/cluster_id.hpp"
 #include "mapping/state/state.hpp"
 #include "proxy/base/scheduler.hpp"
 #include "proxy/jobs/copy/model/status.hpp"
+#include "proxy/state/topic/natural_source.hpp"
 
 namespace proxy {
-
-// A cluster as the state topic registers it, unless the configuration gives it a region.
-inline mapping::Source natural_source(const std::string& cluster_id) {
-  if (const auto id = mapping::ClusterId::parse(cluster_id)) return {id->text(), id->region()};
-  return {cluster_id, {codec::crc32c(std::as_bytes(std::span(cluster_id)))}};
-}
 
 // The proxy's mapping of one source's producer IDs, for a merge that writes to the destination without a listener.
 class IdMapper {

@@ -16,7 +16,7 @@ void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& reco
   if (const auto* registration = std::get_if<mapping::RegistrationRecord>(&record);
       registration && registration->value) {
     const bool is_its = registration->key.source_cluster_id == cluster_id_;
-    is_owner_.try_emplace({log_partition, registration->key.region}, is_its);
+    owners_.try_emplace({log_partition, registration->key.region}, registration->key.source_cluster_id);
     log_partitions_ = std::max(registration->value->partitions, 1);
     regions_[registration->key.source_cluster_id] = registration->key.region;
     if (is_its) region_ = registration->key.region;
@@ -28,8 +28,8 @@ void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& reco
   const bool is_large = salt->key.original_pid.value > mapping::layout::producer_max;
   if (const auto region = regions_.find(salt->key.source_cluster_id);
       is_large && region != regions_.end() && large_ids_.size() < entries_max)
-    large_ids_[mapping::layout::pack(mapping::salted(region->second, salt->value->salt), salt->key.original_pid)] =
-        region->first;
+    large_ids_[mapping::layout::pack(mapping::salted(region->second, salt->value->salt), salt->key.original_pid)] = {
+        region->first, salt->key.original_pid, salt->value->salt != 0};
   if (salt->key.source_cluster_id != cluster_id_) return;
   if (salted_topics_.size() < entries_max) salted_topics_.insert(salt->key.topic_id);
   if (is_large) {
@@ -41,9 +41,9 @@ void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& reco
 }
 
 bool OriginTable::has(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const {
-  const auto owner = is_owner_.find(
-      {mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
-  if (owner != is_owner_.end()) return owner->second;
+  const auto owner =
+      owners_.find({mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
+  if (owner != owners_.end()) return owner->second == cluster_id_;
   const auto region = region_.value_or(natural_source(cluster_id_).region);
   const auto is_slot = [&](mapping::ProducerId id, std::int64_t salt) {
     return mapping::layout::pack(mapping::salted(region, salt), id) == mapped;
@@ -58,9 +58,26 @@ bool OriginTable::has(const mapping::TopicId& topic, std::int32_t partition, map
 
 bool OriginTable::is_third_clusters(const mapping::TopicId& topic, std::int32_t partition,
                                     mapping::ProducerId mapped) const {
-  const auto owner = is_owner_.find(
-      {mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
-  return owner != is_owner_.end() && !owner->second;
+  const auto owner =
+      owners_.find({mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
+  return owner != owners_.end() && owner->second != cluster_id_;
+}
+
+std::optional<MappedProducer> OriginTable::producer_of(const mapping::TopicId& topic, std::int32_t partition,
+                                                       mapping::ProducerId mapped) const {
+  if (large_ids_.contains(mapped)) return large_ids_.at(mapped);
+  const auto region = mapping::layout::region_of(mapped);
+  const auto id = mapping::layout::producer_of(mapped);
+  if (const auto owner = owners_.find({mapping::log_partition_of(topic, partition, log_partitions_), region});
+      owner != owners_.end())
+    return MappedProducer{owner->second, id};
+  // A salt follows from the producer, so it is found although its record has expired. Each further draw is rarer.
+  constexpr int draws_max = 3;
+  for (int draw = 0; draw < draws_max; ++draw)
+    for (const auto& [source_id, its_region] : regions_)
+      if (mapping::salted(its_region, mapping::draw_salt({topic, partition, source_id, id}, draw)) == region)
+        return MappedProducer{source_id, id, true};
+  return std::nullopt;
 }
 
 mapping::ProducerId OriginTable::mapped(const mapping::TopicId& topic, std::int32_t partition,

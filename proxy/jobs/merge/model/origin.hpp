@@ -5,6 +5,13 @@
 
 namespace proxy {
 
+// The producer that a mapped ID stands for.
+struct MappedProducer {
+  std::string source_id;
+  mapping::ProducerId id;
+  bool is_salted = false;
+};
+
 // What a cluster's state topic says about the mapped IDs that one other cluster's producers have in its logs.
 class OriginTable {
  public:
@@ -24,8 +31,11 @@ class OriginTable {
   const std::map<std::string, mapping::Region>& regions() const { return regions_; }
   // The cluster whose ID from 2^31 up is mapped to this one. Empty if there is none.
   std::string source_of_large_id(mapping::ProducerId mapped) const {
-    return large_ids_.contains(mapped) ? large_ids_.at(mapped) : "";
+    return large_ids_.contains(mapped) ? large_ids_.at(mapped).source_id : "";
   }
+  // Of any registered cluster.
+  std::optional<MappedProducer> producer_of(const mapping::TopicId& topic, std::int32_t partition,
+                                            mapping::ProducerId mapped) const;
   bool is_registered() const { return region_.has_value(); }
 
  private:
@@ -34,9 +44,9 @@ class OriginTable {
   std::string cluster_id_;
   std::optional<mapping::Region> region_;  // as registered
   std::int32_t log_partitions_ = 1;
-  std::map<std::pair<std::int32_t, mapping::Region>, bool> is_owner_;  // by log partition
+  std::map<std::pair<std::int32_t, mapping::Region>, std::string> owners_;  // by log partition
   std::map<std::string, mapping::Region> regions_;
-  std::map<mapping::ProducerId, std::string> large_ids_;
+  std::map<mapping::ProducerId, MappedProducer> large_ids_;
   std::set<mapping::TopicId> salted_topics_;
   // Of IDs from 2^31 up, whose salts cannot be drawn again from a mapped ID.
   std::map<Place, std::map<mapping::ProducerId, std::int64_t>> salts_;
@@ -53,6 +63,11 @@ class Origin {
   Async<bool> has(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id, Scheduler::Time fetched_at);
 
   Async<> refresh() { co_await read_(); }
+  // The same, but throws kafka::Error if the state topic may not be read.
+  Async<> require_readable() {
+    co_await read_();
+    if (denial_) throw kafka::Error(*denial_);
+  }
   // As last read.
   const OriginTable& table() const { return table_; }
 

@@ -73,6 +73,14 @@ inline Finding of_topic(Finding finding, const TopicPartition& partition) {
   finding.subjects = {partition.topic};
   if (finding.is(merge_found::searching) || finding.is(merge_found::not_merged))
     return finding;  // about all partitions
+  finding.partition = partition.partition;
+  // It has the text of an exception, whose first sentence is the cause.
+  if (finding.is(merge_found::blocked) && finding.remedy.empty()) {
+    const auto end = finding.message.find(". ");
+    finding.remedy = end == std::string::npos ? "Remove that cause. If the partition has stopped, restart the merge"
+                                              : finding.message.substr(end + 2);
+    finding.message = finding.message.substr(0, end);
+  }
   finding.message = "partition " + std::to_string(partition.partition) + ": " + finding.message;
   return finding;
 }

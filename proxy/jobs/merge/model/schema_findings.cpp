@@ -41,7 +41,7 @@ std::string remedy_for_unknown(const MergeRoute& route, std::int64_t offset, sch
                             : fmt::format(
                                   "If only this record is faulty, stop the merge and set the position past it. The "
                                   "record is then lost, and `verify` reports it as missing: {}",
-                                  route.reset_command(fmt::format("--to-offset {}", offset + 1)));
+                                  route.reset_command(std::to_string(offset + 1)));
   if (kind == Kind::no_subject) return fmt::format("{}. {}{}{}", if_plain, if_long_ids, if_wrong_registry, skipping);
   return fmt::format("{}{}{}. {}", if_long_ids, if_wrong_registry, if_plain, skipping);
 }
@@ -82,7 +82,7 @@ Finding untranslated_copies(const MergeRoute& route, std::int64_t position) {
           fmt::format("the earlier copies of its records have the schema ids of another registry, so continuing would "
                       "mix the ids of two registries in {}",
                       route.to.topic),
-          how_to_go_on_with_other_ids(route, fmt::format("--to-offset {}", position))};
+          how_to_go_on_with_other_ids(route, std::to_string(position))};
 }
 
 Finding changed_id(const MergeRoute& route, const schemas::IdChange& change) {
@@ -98,7 +98,7 @@ Finding changed_id(const MergeRoute& route, const schemas::IdChange& change) {
                   : "consumers can since then decode the merged records with that id wrongly, also the earlier ones"),
           fmt::format("`mirrorpid verify` names the records. To get them with right ids, {}. This is reported for a "
                       "day. To end that sooner, stop the merge and confirm its position: {}",
-                      new_topic_remedy(route.clusters), route.reset_command("--to-current"))};
+                      new_topic_remedy(route.clusters), route.reset_command("current"))};
 }
 
 std::string new_topic_remedy(const MergeClusters& clusters) {

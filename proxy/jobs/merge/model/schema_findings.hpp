@@ -25,7 +25,7 @@ Finding changed_id(const MergeRoute& route, const schemas::IdChange& change);
 // The settings that name the two registries, as the user writes them.
 std::string registry_settings(const MergeClusters& clusters);
 
-// Each states what it costs. `place` is an option of kafka-consumer-groups.sh.
+// Each states what it costs. `place`: see MergeRoute::reset_command().
 std::string new_topic_remedy(const MergeClusters& clusters);
 std::string how_to_go_on_with_other_ids(const MergeRoute& route, const std::string& place);
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/shell.hpp"
+#include "proxy/base/time_text.hpp"
 #include "proxy/jobs/copy/model/transaction_age.hpp"
 
 namespace proxy {
@@ -11,7 +12,7 @@ namespace {
 
 std::string how_to_accept_loss(const MergeRoute& route) {
   return "This is reported for a day. To end that sooner, stop the merge and confirm its position: " +
-         route.reset_command("--to-current");
+         route.reset_command("current");
 }
 
 std::string how_to_avoid_loss(const MergeRoute& route, const Loss& loss) {
@@ -29,6 +30,23 @@ std::string how_to_avoid_loss(const MergeRoute& route, const Loss& loss) {
 std::int64_t reported_until(std::int64_t now) {
   constexpr std::int64_t hour = 3'600'000;
   return (now / hour + 25) * hour;
+}
+
+Finding paused_topic(const std::string& topic, RetentionLimits retention, std::chrono::milliseconds behind) {
+  std::string message = "the topic is paused";
+  const bool may_expire = retention.ms >= 0 && behind.count() > 0;
+  if (may_expire)
+    message += ", and the source's retention.ms can delete its oldest waiting record " +
+               (behind.count() < retention.ms
+                    ? "in " + duration_text(static_cast<double>(retention.ms - behind.count()) / 1000)
+                    : "now");
+  if (retention.bytes >= 0)
+    message += fmt::format(". The source keeps only {} bytes of each partition", retention.bytes);
+  return {&merge_found::paused,
+          may_expire && behind.count() > retention.ms / 2 ? Severity::problem : Severity::warning,
+          {topic},
+          std::move(message),
+          "Take it out of `paused` before the source deletes records, or raise its retention"};
 }
 
 Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start) {

@@ -36,6 +36,9 @@ inline bool stops_records(const Finding& finding) {
   return finding.severity == Severity::problem && !is_loss(finding) && !finding.is(merge_found::keeps_other_records);
 }
 
+// It becomes a problem when the oldest waiting record has used up half of the source's retention.ms.
+Finding paused_topic(const std::string& topic, RetentionLimits retention, std::chrono::milliseconds behind);
+
 // Adds what the source has deleted between a position and its log start.
 Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start);
 // Nothing: no loss is reported now. It can be accepted only once the group's commit has it.

@@ -159,8 +159,7 @@ void require_accepted_inference(const MergeRoute& route, std::int64_t from, cons
                   "of {} at the destination, but those can be another writer's",
                   takeover.recognized, from, to_string(route.to)),
       fmt::format("If other writers have no equal records, add {}. Otherwise stop the merge and let it repeat them: {}",
-                  route.clusters.accepting(merge_found::position_inferred),
-                  route.reset_command(fmt::format("--to-offset {}", from))));
+                  route.clusters.accepting(merge_found::position_inferred), route.reset_command(std::to_string(from))));
 }
 
 }  // namespace
@@ -181,7 +180,7 @@ Async<> require_complete_move(const MergeRoute& route, Position position) {
                   position.commit.position, *former.cutover - 1),
       fmt::format("Run the merge once more with the address of cluster {}. If that is gone, stop the merge and let "
                   "those records return: {}",
-                  former.cluster_id, route.reset_command(fmt::format("--to-offset {}", position.commit.position))));
+                  former.cluster_id, route.reset_command(std::to_string(position.commit.position))));
 }
 
 Async<> confirm_departure(const MergeRoute& route, std::int64_t serial) {

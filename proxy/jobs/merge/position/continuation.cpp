@@ -28,12 +28,12 @@ void require_newest_commit(const MergeRoute& route, std::int64_t committed, cons
   if (!stored || stored->group == clusters.group || reached <= committed ||
       clusters.accepts(merge_found::position_reset))
     return;
-  throw FindingError(merge_found::position_reset,
-                     fmt::format("the group {} was set to offset {}, but a merge in the group {} has reached offset {}",
-                                 clusters.group, committed, stored->group, reached),
-                     fmt::format("To repeat those records, add {}. Otherwise stop the merge and set the position: {}",
-                                 clusters.accepting(merge_found::position_reset),
-                                 route.reset_command(fmt::format("--to-offset {}", reached))));
+  throw FindingError(
+      merge_found::position_reset,
+      fmt::format("the group {} was set to offset {}, but a merge in the group {} has reached offset {}",
+                  clusters.group, committed, stored->group, reached),
+      fmt::format("To repeat those records, add {}. Otherwise stop the merge and set the position: {}",
+                  clusters.accepting(merge_found::position_reset), route.reset_command(std::to_string(reached))));
 }
 
 }  // namespace

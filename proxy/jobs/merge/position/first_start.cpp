@@ -83,7 +83,7 @@ Async<Beginning> first_position(const MergeRoute& route, LogView source, Positio
                     "it. So this is a clone of that source, or the topic was recreated",
                     *choice.contradicted, route.clusters.source_id),
         fmt::format("For a clone: {}. For a recreated topic, stop the merge and set the position: {}",
-                    source_id_remedy(route.clusters), route.reset_command("--to-earliest")));
+                    source_id_remedy(route.clusters), route.reset_command("earliest")));
   auto beginning = co_await find_beginning(route);
   require_no_problem(beginning);
   if (!beginning.position) beginning.position = co_await start_offset(route, source, start);

@@ -302,7 +302,7 @@ FindingError source_has_moved(const MergeRoute& route, const Departure& departur
                       route.from.topic, departure.cluster_id),
           "Stop this instance, or give it that cluster's address. To merge from here again, stop the other merge and "
           "set the position: " +
-              route.reset_command("--to-offset OFFSET")};
+              route.reset_command("OFFSET")};
 }
 
 }  // namespace proxy

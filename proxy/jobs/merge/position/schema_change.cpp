@@ -62,7 +62,7 @@ void require_same_schemas(const MergeRoute& route, const PositionChoice& choice)
   if ((position && !position->commit.pair) || earlier_commit(route, choice) == nullptr) return;
   const auto change = find_change(route, choice);
   if (!change) return;
-  const auto place = position ? fmt::format("--to-offset {}", surviving_position(*position)) : "--to-earliest";
+  const auto place = position ? std::to_string(surviving_position(*position)) : "earliest";
   throw FindingError(merge_found::schemas_changed,
                      fmt::format("it was merged {} so far, so these settings would mix the ids of two registries in {}",
                                  change->past, route.to.topic),

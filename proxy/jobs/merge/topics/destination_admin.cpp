@@ -122,11 +122,29 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
   const auto needs =
       with_retention_bytes(model.config, needed_retention_bytes(clusters_, {destination, {}, 0, {}}, sources));
   const ConfigPolicy policy{Retention::source};
+  settings.merge(desired_config(needs, policy));
   const auto adjustments =
       co_await create_copy(clusters_.config, client, destination, shape, needs, policy, mode_, settings);
   for (const auto& line : describe_adjustments(adjustments))
     found_.add_difference(model.name, fmt::format("topic {}: {}", destination, line));
   shape.id = {};
+  if (plan_ != nullptr) {
+    for (const auto& adjustment : adjustments) adjustment.apply(settings);
+    auto config = needs;
+    for (const auto& [key, value] : settings) config.values[key] = value;
+    planned_.insert_or_assign(destination, DestinationTopic{destination, {}, shape.partitions(), std::move(config)});
+    // These two last only until the history is copied.
+    kafka::Configs suspended;
+    if (has_history_settings({settings})) suspended = history_settings();
+    std::erase_if(settings, [&](const auto& one) { return suspended.contains(one.first); });
+    if (!suspended.empty()) settings.merge(after_history(model.config).values);
+    plan_->push_back({.kind = TopicChange::Kind::create,
+                      .topic = destination,
+                      .partitions = shape.partitions(),
+                      .settings = settings});
+    if (!suspended.empty())
+      plan_->push_back({.kind = TopicChange::Kind::suspend, .topic = destination, .settings = suspended});
+  }
   if (mode_ == AdminMode::validate_only) co_return shape;
   auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
   const auto created = co_await pending;
@@ -146,6 +164,7 @@ Async<std::int32_t> DestinationAdmin::grow(const SourceTopic& source, const Dest
   if (!may_alter(source, destination)) co_return destination.partitions;
   const auto permissions = co_await clusters_.destination.topic_permissions(destination.name);
   if (permissions.lacks(kafka::Permission::alter)) co_return destination.partitions;
+  if (plan_ != nullptr) plan_->push_back({TopicChange::Kind::grow, destination.name, needed, destination.partitions});
   if (mode_ == AdminMode::validate_only) co_return needed;
   const kafka::SendGuard none;
   const bool has_added = co_await clusters_.destination.create_partitions(destination.name, needed, none);
@@ -160,14 +179,23 @@ Async<bool> DestinationAdmin::is_fed_by_merges(const SourceTopic& source) {
   co_return !clusters_.source_positions.sources_of(source.name, source.id).empty();
 }
 
-// A topic that a merge has created or taken over follows its sources' limits upwards.
 Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, const kafka::TopicConfig& needs,
+                                       DestinationTopic& destination) {
+  // Once the source is being merged, a command reports the settings that the topic has, and not those that it will get.
+  const PositionKey first{destination.name, clusters_.source_id, {source.name, 0}};
+  const bool stays = mode_ != AdminMode::apply && destination.config && is_created_by_merge(*destination.config) &&
+                     clusters_.positions.find(first);
+  if (stays && plan_ == nullptr) co_return;
+  if (stays) planned_.try_emplace(destination.name, destination);
+  const auto planned = planned_.find(destination.name);
+  co_await raise_limits(source, needs, planned != planned_.end() ? planned->second : destination);
+}
+
+// A topic that a merge has created or taken over follows its sources' limits upwards.
+Async<> DestinationAdmin::raise_limits(const SourceTopic& source, const kafka::TopicConfig& needs,
                                        DestinationTopic& destination) {
   if (!destination.config || needs.values.empty() || !may_alter(source, destination)) co_return;
   const bool is_created = is_created_by_merge(*destination.config);
-  // Once the source is being merged, a command reports the settings that the topic has, and not those that it will get.
-  const PositionKey first{destination.name, clusters_.source_id, {source.name, 0}};
-  if (is_created && mode_ != AdminMode::apply && clusters_.positions.find(first)) co_return;
   auto retention = settings_to_keep(*destination.config, needs);
   // The needed retention.bytes is a sum, so topics that are merged into each other would raise it without end.
   if (!is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0) {
@@ -193,6 +221,7 @@ Async<bool> DestinationAdmin::try_settings(const std::string& topic, const kafka
     const auto ignored = co_await await_settings(client, topic, settings);
     co_return ignored.empty();
   }
+  if (plan_ != nullptr && client.metadata().topic(topic).partitions() == 0) co_return true;  // it is only planned
   // `check` names a missing ACL itself, and the user of `status` need not have the merge's.
   const auto permissions = co_await client.topic_permissions(topic);
   if (permissions.lacks(kafka::Permission::alter_configs)) co_return false;
@@ -211,6 +240,11 @@ Async<> DestinationAdmin::alter(const std::string& source, DestinationTopic& des
                                               destination.name, error.what()));
     co_return;
   }
+  if (plan_ != nullptr) {
+    TopicChange change{.kind = TopicChange::Kind::alter, .topic = destination.name, .settings = settings};
+    for (const auto& entry : settings) change.settings_before[entry.first] = destination.config->value(entry.first);
+    plan_->push_back(std::move(change));
+  }
   std::vector<std::string> changes, opt_outs;
   for (const auto& [key, value] : settings) {
     destination.config->values[key] = value;
@@ -228,6 +262,14 @@ Async<> DestinationAdmin::alter(const std::string& source, DestinationTopic& des
 }
 
 Async<> DestinationAdmin::begin_history(const SourceTopic& source, const DestinationTopic& destination) {
+  const auto is_suspended = [&](const TopicChange& one) {
+    return one.kind == TopicChange::Kind::suspend && one.topic == destination.name;
+  };
+  if (destination.config && plan_ != nullptr) {
+    const bool is_due = co_await History::is_due(clusters_, source.name, source.config, *destination.config);
+    if (is_due && std::ranges::none_of(*plan_, is_suspended))
+      plan_->push_back({.kind = TopicChange::Kind::suspend, .topic = destination.name, .settings = history_settings()});
+  }
   if (destination.config && mode_ == AdminMode::apply && !histories_.contains(destination.name)) {
     const auto history = co_await History::begin(clusters_, source.name, source.config, *destination.config);
     if (history) histories_[destination.name] = history;

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/jobs/merge/topics/admission.hpp"
 #include "proxy/jobs/merge/topics/history.hpp"
+#include "proxy/jobs/merge/topics/topic_change.hpp"
 #include "proxy/jobs/merge/topics/topic_findings.hpp"
 
 namespace proxy {
@@ -19,8 +20,9 @@ bool is_taken_over(const MergeClusters& clusters, const SourceTopic& source, con
 // Creates a merge's topics at the destination, and alters those that a merge has created or taken over.
 class DestinationAdmin {
  public:
-  DestinationAdmin(MergeClusters& clusters, kafka::AdminMode mode, TopicFindings& found)
-      : clusters_(clusters), mode_(mode), found_(found) {}
+  // With `validate_only`, `plan` gets the changes that are not made. It may be null.
+  DestinationAdmin(MergeClusters& clusters, kafka::AdminMode mode, TopicFindings& found, TopicPlan* plan)
+      : clusters_(clusters), mode_(mode), found_(found), plan_(plan) {}
 
   Async<kafka::TopicMetadata> create(std::string destination, std::vector<SourceTopic> sources);
   Async<std::int32_t> grow(const SourceTopic& source, const DestinationTopic& destination, std::int32_t needed);
@@ -39,6 +41,7 @@ class DestinationAdmin {
 
  private:
   bool may_alter(const SourceTopic& source, const DestinationTopic& destination) const;
+  Async<> raise_limits(const SourceTopic& source, const kafka::TopicConfig& needs, DestinationTopic& destination);
   Async<bool> is_fed_by_merges(const SourceTopic& source);
   Async<bool> try_settings(const std::string& topic, const kafka::Configs& settings);
   Async<> alter(const std::string& source, DestinationTopic& destination, kafka::Configs settings);
@@ -46,6 +49,9 @@ class DestinationAdmin {
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
   TopicFindings& found_;
+  TopicPlan* plan_;
+  // The topics as the plan leaves them, where the caller goes on with other settings.
+  std::map<std::string, DestinationTopic> planned_;
   std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
 };
 

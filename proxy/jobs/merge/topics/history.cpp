@@ -10,16 +10,24 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
+Async<bool> History::is_due(MergeClusters& clusters, std::string topic, kafka::TopicConfig source,
+                            kafka::TopicConfig destination) {
+  if (has_history_settings(destination) || !is_compacted(source) || !is_compacted(destination) ||
+      !is_created_by_merge(destination))
+    co_return false;
+  const kafka::Group group{clusters.group};
+  const auto commits = co_await clusters.source.group_offsets(group);
+  const auto permissions = co_await clusters.destination.topic_permissions(clusters.destination_of(topic));
+  co_return !find_commit(*commits, {topic, 0}) && !permissions.lacks(kafka::Permission::alter_configs);
+}
+
 Async<std::shared_ptr<History>> History::begin(MergeClusters& clusters, std::string topic, kafka::TopicConfig source,
                                                kafka::TopicConfig destination) {
   const auto name = clusters.destination_of(topic);
   if (has_history_settings(destination)) co_return std::make_shared<History>(clusters, name, source);
-  if (!is_compacted(source) || !is_compacted(destination) || !is_created_by_merge(destination)) co_return nullptr;
-  const kafka::Group group{clusters.group};
-  const auto commits = co_await clusters.source.group_offsets(group);
-  const auto permissions = co_await clusters.destination.topic_permissions(name);
-  if (find_commit(*commits, {topic, 0}) || permissions.lacks(kafka::Permission::alter_configs)) co_return nullptr;
-  // A further source. The topic gets its present settings back.
+  const bool is_needed = co_await is_due(clusters, topic, source, destination);
+  if (!is_needed) co_return nullptr;
+  // The topic gets its present settings back.
   const auto settings = history_settings();
   co_await alter_topic(clusters.destination, name, settings);
   co_await await_settings(clusters.destination, name, settings);

@@ -10,6 +10,9 @@ class History {
  public:
   using Partitions = std::map<TopicPartition, std::shared_ptr<const TopicSettings>>;
 
+  // Whether a further source's first write needs those settings again.
+  static Async<bool> is_due(MergeClusters& clusters, std::string topic, kafka::TopicConfig source,
+                            kafka::TopicConfig destination);
   // Before a source topic's first write. Null: the destination has the usual settings, and keeps them.
   static Async<std::shared_ptr<History>> begin(MergeClusters& clusters, std::string topic, kafka::TopicConfig source,
                                                kafka::TopicConfig destination);

@@ -26,8 +26,9 @@ class MergedTopics {
     bool is_left_out() const { return renaming != Renaming::allowed || is_unwanted_copy; }
   };
 
-  // With `validate_only` nothing is created, altered or logged.
-  MergedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
+  // With `validate_only` nothing is created, altered or logged, and a `plan` gets those changes instead.
+  MergedTopics(MergeClusters& clusters, kafka::AdminMode mode, TopicPlan* plan = nullptr)
+      : clusters_(clusters), mode_(mode), admin_(clusters_, mode_, found_, plan) {}
 
   // Lists both clusters again and again, and calls `on_pass` each time.
   Async<> run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass);
@@ -70,7 +71,7 @@ class MergedTopics {
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
   TopicFindings found_{mode_};
-  DestinationAdmin admin_{clusters_, mode_, found_};
+  DestinationAdmin admin_;
   UnlistedTopics unlisted_{clusters_, mode_};
   std::optional<Selection> selection_;
   std::map<std::string, SelectedTopic> first_listed_;

@@ -81,7 +81,7 @@ Async<> AccessSync::round(Freshness freshness) {
     });
   };
   if (clusters_.config.acls) start("ACLs", &AccessSync::sync_acls);
-  if (clusters_.config.quotas) start("quotas", &AccessSync::sync_quotas);
+  if (clusters_.config.quotas && !clusters_.is_replaced) start("quotas", &AccessSync::sync_quotas);
   return tasks_.wait_for_all();
 }
 

@@ -33,27 +33,6 @@ bool is_behind(const PartitionStatus& partition, system_clock::time_point now) {
          (is_in_transaction ? Seconds(transaction_age_max) : Seconds(behind_max));
 }
 
-boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status, system_clock::time_point now) {
-  std::int64_t partitions = 0, blocked = 0, lag = 0;
-  Seconds behind{};
-  bool is_known = true;
-  for (auto one = status.partitions.lower_bound({topic.name, 0});
-       one != status.partitions.end() && one->first.topic == topic.name; ++one) {
-    ++partitions;
-    blocked += one->second.reason.empty() ? 0 : 1;
-    lag += one->second.lag().value_or(0);
-    behind = std::max<Seconds>(behind, one->second.behind(now));
-    is_known = is_known && one->second.lag().has_value();
-  }
-  return {{"name", topic.name},
-          {"state", TopicStatus::state_names[static_cast<std::size_t>(topic.state)]},
-          {"partitions", partitions},
-          {"partitions_blocked", blocked},
-          {"lag_offsets", lag},
-          {"lag_known", is_known && partitions > 0},
-          {"behind_seconds", behind.count()}};
-}
-
 }  // namespace
 
 GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point now) {
@@ -126,8 +105,7 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
 }
 
 void add_readiness(boost::json::object& mirror, const MirrorStatus& status, system_clock::time_point now) {
-  boost::json::array topics, groups;
-  for (const auto& topic : status.topics) topics.push_back(to_json(topic, status, now));
+  boost::json::array groups;
   for (const auto& group : status.groups)
     groups.push_back({{"name", group.name},
                       {"state", is_behind(group, now)      ? "behind"
@@ -137,9 +115,9 @@ void add_readiness(boost::json::object& mirror, const MirrorStatus& status, syst
                       {"behind_seconds", seconds_behind(group, now)},
                       {"problem", group.problem}});
   const auto obstacles = failover_obstacles(status, now);
-  mirror["topics"] = std::move(topics);
   mirror["groups"] = std::move(groups);
   mirror["promoted"] = status.is_retired;
+  mirror["reversed"] = status.has_reversed_topics;
   mirror["failover_ready"] = obstacles.empty();
   mirror["failover_obstacles"] = boost::json::array(obstacles.begin(), obstacles.end());
 }

@@ -94,10 +94,10 @@ class TopicRules {
       case Standing::original:
         return add(are_others_copies() ? kinds::some_original : kinds::original,
                    "the destination has the original, and the source its copy",
-                   has_copies_ ? "Exclude it." : facts_.remedy(remedies::swap_clusters));
+                   has_copies_ ? "Exclude it." : facts_.remedy(remedies::use_other_direction));
       case Standing::returning:
         if (is_live_after_move(topic_.source.record)) return add(kinds::unreversed, unreversed_reason, make_copy());
-        return add(are_others_copies() ? kinds::left_out : kinds::original, returning_reason,
+        return add(are_others_copies() ? kinds::left_out : kinds::original, returning_reason(facts_.request.config),
                    is_a_copy(topic_.source.record) ? "Exclude it, or name it to restore it." : "Exclude it.");
       case Standing::hidden:
         return add(kinds::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
@@ -125,8 +125,11 @@ class TopicRules {
         if (facts_.uses_source() && is_listed_as_outgrown())
           add(kinds::outgrown, outgrown_reason,
               "Both clusters have had writes. Stop the producers at one of them, and run `mirrorpid verify`.");
+        // The command would have gone the other way if it had read the source in time.
+        if (facts_.request.purpose == Purpose::promote && facts_.request.config.origin == config::Origin::mirrors)
+          return add(kinds::original, "it is mirrored in the other direction", "Repeat the command.");
         return add(are_others_copies() ? kinds::some_copied_back : kinds::copied_back,
-                   "it was promoted, and is mirrored in the other direction", remedies::swap_clusters);
+                   "it was promoted, and is mirrored in the other direction", remedies::use_other_direction);
       case Standing::promoted: return assess_promoted();
       case Standing::foreign_copy: return assess_foreign_copy();
       case Standing::orphan:

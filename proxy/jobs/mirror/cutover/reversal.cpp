@@ -228,6 +228,15 @@ class Reversal final : public Operation {
                              .diverged = topic.partitions[i].diverged};
   }
 
+  // The file's patterns can match topics that have never belonged to its applications.
+  std::set<std::string> added_topics() const {
+    std::set<std::string> names;
+    if (context_.config.origin != config::Origin::mirrors) return names;
+    for (const auto& topic : facts_->topics)
+      if (topic.source.exists() && !topic.source.record && !topic.destination.exists()) names.insert(topic.topic.name);
+    return names;
+  }
+
   void describe_plan() {
     const auto where = " at " + context_.destination_address();
     const auto diverged = with(Action::recopy).size();
@@ -241,6 +250,8 @@ class Reversal final : public Operation {
     if (const auto count = with(Action::fill).size(); count > 0)
       report_.plan.push_back("copy " + count_of(count, "missing or incomplete topic") + " to " +
                              context_.destination_address());
+    if (const auto added = added_topics(); !added.empty() && !report_.plan.empty())
+      report_.plan.push_back("let the mirror also copy the topics that only this source has: " + list_of(added));
     if (options_.recopies && diverged > 0 && options_.diverged_file.empty())
       report_.warn(found::data_loss, {}, "without --save-diverged, the diverged records are lost");
     for (const auto* topic : options_.diverged_file.empty() ? Selected() : with(Action::remove))
@@ -256,6 +267,9 @@ class Reversal final : public Operation {
                        "--recopy deletes those topics and copies them again.";
     else if (context_.config.is_of_switch())
       report_.advice.clear();  // the instances mirror once the journal names the new standby
+    else if (context_.config.is_from_file())
+      report_.advice = "`serve` with this file now mirrors to " + context_.destination_address() +
+                       ". Keep producers away from there.";
     else
       report_.advice = "Run a mirror to " + context_.destination_address() +
                        ", unless one is running, and keep producers away from there.";

@@ -4,6 +4,7 @@
 
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/instance/mirror_progress.hpp"
+#include "proxy/jobs/mirror/lifecycle/direction.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 
 namespace proxy {
@@ -80,6 +81,7 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
     return purges_.was_processed(std::move(partition), offset);
   });
   clusters_.is_service = !setting.is_once;
+  if (is_reversible(config)) direction_task_ = watch_direction();
   clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
   if (clusters_.holds_offsets())
     clusters_.await_before_connector_offsets([this] { return barrier_.pass_before_connector_offsets(); });
@@ -137,6 +139,18 @@ Async<> Engine::watch_gaps() {
       reviewing = review_gaps(30s);
     else if (reading.is_done())
       reading = barrier_.store().refresh();
+  }
+}
+
+// The last answer stands while the source does not respond.
+Async<> Engine::watch_direction() {
+  for (;; co_await clusters_.scheduler.sleep(2s)) {
+    try {
+      has_reversed_topics_ = co_await clusters_.has_reversed_topics();
+      clusters_.is_replaced = has_reversed_topics_ && is_retired();
+    } catch (const std::runtime_error& error) {
+      log::debug(std::string("cannot read the topic records of the source: ") + error.what());
+    }
   }
 }
 
@@ -292,6 +306,7 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.total.deleted += log_starts_.deleted_within_retention();
   status.held_offsets = log_starts_.held();
   status.is_retired = is_retired();
+  status.has_reversed_topics = has_reversed_topics_;
   if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
   status.groups = groups_.statuses();
   status.offset_holds = barrier_.holds();
@@ -333,6 +348,7 @@ void Engine::describe_topics(MirrorStatus& status) const {
           lacks_first_copy(*record, one->first.partition, one->second.position, one->second.source_end))
         status.topics.back().is_incomplete = true;
     status.topics.back().may_lack_tombstones = is_a_copy(record) && record->may_lack_tombstones;
+    status.topics.back().partitions = topic.topic().partitions;
     status.topics.back().is_released = record && record->is_released;
     if (state == State::starting) ++status.starting_topics;
     // Without the source, no rebalance revokes the partitions of a promoted topic. Those of a deleted topic take

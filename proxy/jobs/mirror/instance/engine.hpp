@@ -40,6 +40,7 @@ class Engine final : public Instance {
                                   std::chrono::seconds timeout);
   Async<> review_gaps(std::chrono::seconds patience);
   Async<> watch_gaps();
+  Async<> watch_direction();
   CopiedPartitions synced_partitions() const;
   Async<> end_abandoned_backfills();
   void describe_topics(MirrorStatus& status) const;
@@ -56,10 +57,10 @@ class Engine final : public Instance {
   LogStartSync log_starts_;
   AccessSync access_;
   PrivacyCheck privacy_{clusters_, access_};
-  bool is_draining_ = false;
+  bool is_draining_ = false, has_reversed_topics_ = false;
   Reporter reporter_;
   ForeignMembers foreign_members_{clusters_, topics_};
-  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_, list_task_;
+  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_, list_task_, direction_task_;
 };
 
 }  // namespace proxy

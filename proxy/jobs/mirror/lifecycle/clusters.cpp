@@ -7,6 +7,7 @@
 #include "proxy/base/recent.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/checkpoint.hpp"
+#include "proxy/jobs/mirror/lifecycle/direction.hpp"
 
 namespace proxy {
 namespace {
@@ -149,6 +150,17 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
   if (source.metadata().topic(records_topic_name).partitions() > 0) co_await source_records_.refresh();
   if (source.metadata().topics.contains(positions_topic_name)) co_await refresh_source_merges_();
   co_return record_about(source_records_.all(), topic.name, topic.id);
+}
+
+Async<bool> MirrorClusters::has_reversed_topics() {
+  if (source.metadata().topic(records_topic_name).partitions() == 0) co_return false;
+  co_await source_records_.refresh();
+  co_return std::ranges::any_of(source_records_.all(), [this](const auto& entry) {
+    const auto& [name, record] = entry;
+    return record && record->is_copied() && record->destination_topic_id == source.metadata().topic(name).id &&
+           is_reversed_from(*record, config, destination.metadata().cluster_id) && matches(config.topics, name) &&
+           !matches(config.exclude, name, true);
+  });
 }
 
 // Only a merge from the copy needs these, so they never keep a mirror from copying.

@@ -41,6 +41,8 @@ class MirrorClusters {
   // records that was created since the last listing.
   Async<std::optional<TopicRecord>> source_record(SelectedTopic topic,
                                                   kafka::Freshness freshness = kafka::Freshness::cached);
+  // Whether the source has a copy that the reversed mirror has to write; see direction.hpp.
+  Async<bool> has_reversed_topics();
   // The mirrors and merges that lead to a source topic, as source_record() has last read them.
   CopySteps source_steps(const SelectedTopic& topic) const;
   // In bytes. Limits the reads that are not replication.
@@ -57,6 +59,7 @@ class MirrorClusters {
   std::set<std::string> late_topics;    // those that `start` applies to: the source had them when the run began
   std::set<std::string> unheld_topics;  // an earlier run did not hold offsets for them, and nobody has checked them yet
   bool has_hidden_groups = false;       // see has_hidden_groups()
+  bool is_replaced = false;             // by the reversed mirror, for all topics
   // Of a running mirror. Throws FatalError if records must not be written to the copy, because anybody could read them.
   std::function<Async<>(const SelectedTopic&, kafka::Freshness)> require_private;
 

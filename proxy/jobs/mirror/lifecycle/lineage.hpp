@@ -61,6 +61,9 @@ inline constexpr const char* unreversed_reason =
 inline constexpr const char* emptied_reason =
     "the topic at the destination has been written to, and never was a copy. Its records have expired, but "
     "applications may still use it";
-inline constexpr const char* returning_reason = "it is a copy of a topic at the destination, and would return there";
+inline const char* returning_reason(const config::Mirror& mirror) {
+  return mirror.is_reversed ? "it is a copy, and a reversed mirror sends no copies back"
+                            : "it is a copy of a topic at the destination, and would return there";
+}
 
 }  // namespace proxy

@@ -70,8 +70,9 @@ inline constexpr Remedy check_foreign_copy{
     "Check the clusters' addresses in the file, or wait for the instances to take it over."};
 inline constexpr Remedy leave_to_owner{"Check --from, exclude the topic, or use another prefix.",
                                        "Check the clusters' addresses in the file.", Deletion::offered};
-inline constexpr Remedy swap_clusters{
-    "Swap the source and the destination.",
+inline constexpr Remedy use_other_direction{
+    "Use the mirror's file with --config, which follows the direction, or name the cluster that has the original as "
+    "--from.",
     "Exclude it, or move it to the active cluster with `mirrorpid promote` and then `mirrorpid reverse`, "
     "both with --from and --to."};
 inline constexpr Remedy make_copy{
@@ -80,7 +81,7 @@ inline constexpr Remedy make_copy{
     "for this topic alone, with --to this destination and --from the other cluster."};
 inline constexpr Remedy prepare_failback{
     "If its applications have not moved, see \"Undoing a promotion\" in the manual. Otherwise prepare a failback: run "
-    "`mirrorpid reverse` with --from and --to swapped, or with the same --config.",
+    "`mirrorpid reverse` with the same --config, or with the promoted cluster as --from.",
     "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it. The standby may "
     "have the last copy of some records. Only if nobody needs them, delete the topic at the standby and run "
     "`mirrorpid switch cancel`."};
@@ -137,7 +138,8 @@ inline constexpr Remedy stop_applications{
 inline constexpr Remedy check_direction{"Check the direction, and name only promoted topics", "Exclude it"};
 inline constexpr Remedy repeat_promotion{"Repeat `promote` or `failover`",
                                          "Repeat `mirrorpid promote` for it, with --from and --to"};
-inline constexpr Remedy swap_direction{"Swap --from and --to", "Exclude it, or reverse it alone, with --from and --to"};
+inline constexpr Remedy reverse_from_live{"Name the cluster that the applications use as --from",
+                                          "Exclude it, or reverse it alone, with --from and --to"};
 inline constexpr Remedy check_destination{"Check --to, which may be a new cluster in place of the old source.",
                                           "Check the clusters' addresses in the file.", Deletion::offered};
 }  // namespace remedies

@@ -18,8 +18,8 @@ using kafka::Code;
 
 constexpr auto cleaning_patience = 1min;
 
-std::string reason_for(MirroredTopic::State state) {
-  if (state == MirroredTopic::State::left_out) return std::string("left out: ") + returning_reason;
+std::string reason_for(MirroredTopic::State state, const config::Mirror& mirror) {
+  if (state == MirroredTopic::State::left_out) return std::string("left out: ") + returning_reason(mirror);
   if (state == MirroredTopic::State::frozen)
     return "its source is recorded as a copy of this copy, so nothing is deleted or reconfigured. Run `mirrorpid "
            "release` in the cluster that applications write to";
@@ -66,7 +66,7 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   if (state_ == State::in_sync) state_ = State::pending;
   try {
     const auto state = co_await synchronize();
-    enter(state, reason_for(state));
+    enter(state, reason_for(state, clusters_.config));
   } catch (const OutdatedRecord&) {
     state_ = State::pending;
   } catch (const DivergedError& error) {

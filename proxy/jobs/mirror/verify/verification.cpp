@@ -22,8 +22,8 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
     const bool returns =
         topic.destination_partitions == 0 && returns_to({destination.metadata().cluster_id, {}}, config, topic,
                                                         record_about(source_records, topic.name, topic.id));
-    if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason));
-    if (returns) verdict.skipped[topic.name] = fmt::format("left out: {}", returning_reason);
+    if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason(config)));
+    if (returns) verdict.skipped[topic.name] = fmt::format("left out: {}", returning_reason(config));
     if (topic.partitions == 0) verdict.failures[topic.name] = "the source reports no partitions of it";
     return returns || topic.partitions == 0;
   });

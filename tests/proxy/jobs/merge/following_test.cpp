@@ -326,6 +326,20 @@ TEST_CASE("the offset 0 that MirrorMaker has synced for an empty partition is ad
   CHECK(pair.b.committed("billing", empty) == 0);
 }
 
+TEST_CASE("a group that runs at the destination is not behind when its lost source returns") {
+  Following pair;
+  REQUIRE(pair.read_to(4) == 4);
+  pair.mirror.reset();
+  pair.fill(pair.a, orders, 10);
+  pair.a.commit("billing", orders, 20);
+  pair.b.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"orders"}}});
+  pair.b.commit("billing", orders, 10, "", 0);
+  pair.start_merge();
+  CHECK(pair.verdict() == is_not_followed);
+  pair.b.set_members("billing", {});
+  CHECK(pair.verdict() == has_own_commits);
+}
+
 TEST_CASE("an application's own commits at the destination stay, and it follows again after a failback") {
   Following pair;
   REQUIRE(pair.read_to(4) == 4);

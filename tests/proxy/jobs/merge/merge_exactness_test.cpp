@@ -258,7 +258,7 @@ TEST_CASE_METHOD(Exactness, "an operator's commit waits if a merge in another gr
   REQUIRE(copy_once(other) == 0);
   CHECK(merge_once() == 1);
   CHECK(status_codes().contains("position_reset"));
-  CHECK(has_logged("--to-offset 20"));
+  CHECK(has_logged("orders:0@20"));
   a.commit(group(), orders, 20);
   CHECK(merge_once() == 0);
   CHECK(merged_keys(b, orders) == merged_keys(a, orders));

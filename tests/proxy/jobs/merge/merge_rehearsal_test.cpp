@@ -93,7 +93,7 @@ TEST_CASE_METHOD(Rehearsing, "check proposes no line that would leave real ids u
   CHECK(codes_of(report.findings.all()) == Codes{"schema_unknown"});
   CHECK(report.rehearsal.ignore_schemas.empty());
   CHECK(report.rehearsal.translate_schemas.empty());
-  CHECK_FALSE(has_words(text_of(report), "--reset-offsets"));  // which would skip the earlier records too
+  CHECK_FALSE(has_words(text_of(report), "position set"));  // which would skip the earlier records too
 }
 
 TEST_CASE_METHOD(Rehearsing, "check does not fail for records that the merge will not send") {

@@ -275,7 +275,7 @@ TEST_CASE("verify with registries judges a topic that was merged without") {
   const auto answer = pair.verification();
   CHECK(answer.exit_code == (bad < 0 ? 0 : 3));
   CHECK(has_words(answer.output, "4 with a wrong schema") == (bad >= 0));
-  CHECK_FALSE(has_words(answer.output, "reset-offsets"));
+  CHECK_FALSE(has_words(answer.output, "position set"));
   CHECK_FALSE(pair.hub->subjects.contains("orders-value"));
 }
 
@@ -334,7 +334,7 @@ TEST_CASE("registries cannot be added unasked when only the source's topic is re
     pair.a.delete_topic("orders");
     pair.a.create_topic("orders", 1, 1);
     pair.write(1);
-    pair.expect_wait("schemas_changed", "--to-earliest");
+    pair.expect_wait("schemas_changed", "orders:0@earliest");
     pair.a.commit(pair.group(), orders, 0);
     CHECK(pair.merge_once() == 0);
     CHECK(pair.b.log_end(orders) == 2);
@@ -397,7 +397,7 @@ TEST_CASE("continue waits after another tool's copies, unless their ids are righ
   pair.write(1);
   pair.options().earlier_copies = config::EarlierCopies::resume;
   if (!is_right) {
-    pair.expect_wait("schemas_changed", "--to-offset 3");
+    pair.expect_wait("schemas_changed", "orders:0@3");
     CHECK(pair.b.log_end(orders) == 3);
     pair.a.commit(pair.group(), orders, 3);
   }
@@ -433,7 +433,7 @@ TEST_CASE("a partition waits if registries are added or removed, until its posit
   pair.connect(pair.forth, pair.site);
   if (!is_added) pair.disconnect();
   pair.write(1);
-  pair.expect_wait("schemas_changed", "--to-offset 3");
+  pair.expect_wait("schemas_changed", "orders:0@3");
   CHECK(pair.status_codes() == Codes{"schemas_changed"});
   CHECK(pair.b.log_end(orders) == 3);
   pair.a.commit(pair.group(), orders, 3);

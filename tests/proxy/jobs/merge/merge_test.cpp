@@ -96,7 +96,7 @@ TEST_CASE("a commit beyond the source's end stops a merge until the group is res
   pair.run_for(5s);
   CHECK(pair.merge_once() == 1);
   pair.mirror.reset();
-  CHECK(pair.has_logged("--reset-offsets"));
+  CHECK(pair.has_logged("position set"));
   pair.a.commit("merge", orders, 4);
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.b.log_end(orders) == 6);

@@ -153,7 +153,7 @@ TEST_CASE("status shows a merge's lag in records and time, whether or not it run
   pair.start_merge();
   pair.run_for(10s);
   const auto after = pair.merge_status();
-  CHECK(after.topics.at(0).is_being_merged);
+  CHECK(after.topics.at(0).is_being_merged());
   CHECK(after.topics.at(0).lag() == 0);
   CHECK(after.topics.at(0).behind_ms() == 0);
   CHECK(after.findings.all().empty());

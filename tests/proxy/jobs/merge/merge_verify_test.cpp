@@ -52,7 +52,7 @@ TEST_CASE("verify's remedy begins at the first missing record, also behind more 
   pair.write(pair.a, 0, 1000);
   pair.write(pair.b, 0, 900);
   for (int offset = 0; offset < 60; offset += 2) pair.write(pair.b, offset, offset + 1);
-  CHECK_THAT(pair.verify_merge().at(0).remedies.back(), mentions("--to-offset 900 "));
+  CHECK_THAT(pair.verify_merge().at(0).remedies.back(), mentions("orders:0@900"));
 }
 
 TEST_CASE("verify passes for folded partitions with equal records, among other writers' records") {

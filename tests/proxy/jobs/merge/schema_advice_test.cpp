@@ -7,7 +7,7 @@ TEST_CASE_METHOD(Registries, "a record with an unknown id can be skipped, and th
   const auto id = site->add("orders-value", "order");
   for (const auto one : {id, 99, id}) write(one);
   expect_wait("schema_unknown", "The record is then lost");
-  CHECK(has_logged("--to-offset 2"));
+  CHECK(has_logged("orders:0@2"));
   CHECK(has_logged("decode any that do have a schema wrongly"));
   a.commit(group(), orders, 2);
   REQUIRE(merge_once() == 0);

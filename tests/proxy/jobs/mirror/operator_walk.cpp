@@ -176,7 +176,7 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
   offer("repeat `mirrorpid promote`", [&] { command(Verb::promote, from, to); });
   offer("--cancel", [&] { command(Verb::cancel, from, to); });
   offer("Start `mirrorpid mirror`", [&] { start_any_mirror(from, to); });
-  offer("Swap the source and the destination", [&] { start_any_mirror(to, from); });
+  offer("that has the original as --from", [&] { start_any_mirror(to, from); });
   if (remedies.empty()) return;
   ++counts_["remedies followed"];
   remedies[world_.clock.random() % remedies.size()]();

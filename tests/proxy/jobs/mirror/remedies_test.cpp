@@ -124,11 +124,11 @@ TEST_CASE("each state of a cutover names the next command") {
   CHECK_THAT(pair.expect(3, Verb::cancel, pair.forth), mentions("run `reverse` and promote in the other direction"));
   CHECK_THAT(pair.status(pair.back).text, mentions("mirrorpid reverse"));
   pair.expect(0, Verb::reverse, pair.back);
-  pair.expect_reason("reversed", "Swap the source and the destination");
+  pair.expect_reason("reversed", "that has the original as --from");
   REQUIRE(pair.copy_once(pair.back) == 0);
   CHECK(pair.status(pair.back).is_ready());
   pair.expect(0, Verb::promote, pair.back);
-  CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("Swap --from and --to"));
+  CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("that the applications use as --from"));
   pair.expect(0, Verb::reverse, pair.forth);
   pair.copy();
   pair.expect_status({});

@@ -63,13 +63,14 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
 }
 
 // Other checks report a missing ACL or API.
-Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
+Async<> check_positions_topic(MergeClusters& clusters, MergeReport& report) {
   auto& destination = clusters.destination;
   const auto permissions = co_await destination.topic_permissions(positions_topic_name);
   if (permissions.exists) co_return;
   auto topic = positions_topic(destination);
   try {
     co_await topic.create(kafka::AdminMode::validate_only);
+    report.plan.push_back({TopicChange::Kind::create, topic.name(), 1});
   } catch (const kafka::Error& error) {
     if (error.code() == kafka::Code::no_response) throw;
     if (error.is_authorization_failure() || error.code() == kafka::Code::unsupported_api) co_return;
@@ -85,11 +86,7 @@ Async<> check_positions_topic(MergeClusters& clusters, CopyReport& report) {
 // The topics that no problem so far keeps from being merged.
 Selection ready_topics(const CopyReport& report) {
   auto selection = report.selection;
-  for (const auto& finding : report.findings.all())
-    if (finding.severity != Severity::warning && !finding.is(merge_found::keeps_other_records))
-      std::erase_if(selection.topics, [&](const SelectedTopic& topic) {
-        return finding.subjects.empty() || finding.subjects.contains(topic.name);
-      });
+  std::erase_if(selection.topics, [&](const SelectedTopic& topic) { return would_wait(report, topic.name); });
   return selection;
 }
 
@@ -129,8 +126,9 @@ Async<std::vector<inspect::SurveyedPartition>> check_positions(MergeClusters& cl
 }
 
 Async<> check_merged_topics(MergeClusters& clusters, MergeReport& report) {
-  MergedTopics topics(clusters, kafka::AdminMode::validate_only);
+  MergedTopics topics(clusters, kafka::AdminMode::validate_only, &report.plan);
   co_await topics.pass();
+  std::ranges::stable_sort(report.plan, {}, &TopicChange::topic);
   report.selection = *topics.selection();
   // A pattern that matches no topic is only a warning, because a running merge waits for topics to be created.
   if (!report.selection.unmatched.empty())
@@ -193,6 +191,13 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     report.add_error(error, Severity::failure, error.what());
   }
   co_return report;
+}
+
+bool would_wait(const CopyReport& report, const std::string& topic) {
+  return std::ranges::any_of(report.findings.all(), [&](const Finding& one) {
+    return one.severity != Severity::warning && !one.is(merge_found::keeps_other_records) &&
+           (one.subjects.empty() || one.subjects.contains(topic));
+  });
 }
 
 void check_distinct_sources(const MergeReach& earlier, MergeReport& report) {

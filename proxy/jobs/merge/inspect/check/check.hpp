@@ -2,6 +2,7 @@
 #include "config/types/merge.hpp"
 #include "proxy/jobs/copy/preflight/checks.hpp"
 #include "proxy/jobs/merge/model/position_store.hpp"
+#include "proxy/jobs/merge/topics/topic_change.hpp"
 
 namespace proxy::preflight {
 
@@ -28,6 +29,7 @@ struct Rehearsal {
 struct MergeReport : CopyReport {
   MergeReach reach = {};
   Rehearsal rehearsal = {};
+  TopicPlan plan = {};
 };
 
 // A merge that starts searches the destination itself, and must not read it twice. It also starts without its schema
@@ -37,6 +39,9 @@ enum class Positions { checked, left_to_merge };
 // Takes the steps with which the merge would begin, without changing either cluster.
 Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
                                Positions positions = Positions::checked);
+
+// Whether a problem keeps the topic from being merged.
+bool would_wait(const CopyReport& report, const std::string& topic);
 
 // Reports two merges of one file whose sources have the same id, before either has claimed it.
 void check_distinct_sources(const MergeReach& earlier, MergeReport& report);

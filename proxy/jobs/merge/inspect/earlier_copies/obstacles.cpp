@@ -17,7 +17,7 @@ Async<std::optional<Finding>> Obstacles::find(const SurveyedPartition& partition
       require_same_schemas(route, partition.choice);
     require_safe_continuation(route, partition.choice);
     if (partition.position() > partition.end && !partition.choice.position->source)
-      throw BlockedError(beyond_log_end(clusters_.group, *partition.position(), partition.end).what());
+      throw BlockedError(beyond_log_end(route, *partition.position(), partition.end).what());
     if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);
     if (partition.details() != nullptr) co_await try_move(partition);
     if ((partition.position() && !partition.is_imported()) || !partition.has_destination) co_return std::nullopt;

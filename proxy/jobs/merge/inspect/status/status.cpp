@@ -93,10 +93,19 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto explains = [&](const Finding& one) {
     return stops_records(one) && one.subjects.contains(topic.name) && !one.is(merge_found::open_transaction);
   };
-  if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
-    findings.add(merge_found::not_running, Severity::problem, {topic.name},
-                 fmt::format("records wait, and no instance merges the topic into {}", topic.destination),
-                 "Start the merge, or give this command the options that it runs with");
+  if (!topic.is_being_merged() && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains)) {
+    if (topic.activity == Activity::starting)
+      findings.add(merge_found::not_running, Severity::problem, {topic.name},
+                   fmt::format("records wait for the merge into {}, which is starting", topic.destination),
+                   "Repeat the command in some seconds. If this lasts, the log of `serve` says why");
+    else
+      findings.add(merge_found::not_running, Severity::problem, {topic.name},
+                   fmt::format("records wait, and no instance merges the topic into {}", topic.destination),
+                   "Start the merge, or give this command the options that it runs with");
+  }
+  if (topic.activity == Activity::paused)
+    findings.add(
+        paused_topic(topic.name, topic.source_retention, std::chrono::milliseconds(topic.behind_ms().value_or(0))));
   const auto is_hold = [&](const Finding& one) {
     return one.is(merge_found::open_transaction) && one.subjects.contains(topic.name);
   };
@@ -145,7 +154,8 @@ std::uint64_t MergedTopicStatus::doubts() const {
   return sum;
 }
 
-Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
+Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
+                                Activity unsubscribed) {
   const auto clusters = co_await open_clusters(config, source, destination);
   MergedTopics topics(*clusters, kafka::AdminMode::validate_only);
   co_await topics.pass();
@@ -171,10 +181,14 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
       failures[partition.from.topic][partition.from.partition] = error.what();
       continue;
     }
-    if (status.topics.empty() || status.topics.back().name != partition.from.topic)
-      status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
+    if (status.topics.empty() || status.topics.back().name != partition.from.topic) {
+      const auto subscribed = clusters->is_paused(partition.from.topic) ? Activity::paused : Activity::running;
+      status.topics.push_back({partition.from.topic, partition.to.topic,
+                               partition.is_being_merged ? subscribed : unsubscribed,
+                               partition.settings->source_retention});
+    }
     status.topics.back().partitions.push_back(state.lag);
-    if (partition.is_being_merged && !state.lag.is_held &&
+    if (status.topics.back().activity == Activity::running && !state.lag.is_held &&
         state.lag.behind_ms > std::chrono::milliseconds(stall_limit).count())
       overdue[partition.from] = state.lag.position.value_or(-1);
     for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));

@@ -15,12 +15,20 @@ struct PartitionLag {
   bool is_held = false;  // all is merged up to an open transaction that the merge has seen
 };
 
+// `starting`: a service has the merge, but no instance has subscribed to the topic yet.
+enum class Activity { stopped, starting, running, paused };
+
 struct MergedTopicStatus {
   std::string name, destination;
-  bool is_being_merged = false;
+  Activity activity = Activity::stopped;
+  RetentionLimits source_retention = {};
   std::vector<PartitionLag> partitions = {};  // those that could be measured
   std::size_t unmeasured = 0;
 
+  bool is_being_merged() const { return activity >= Activity::running; }
+  const char* state_name() const {
+    return std::array{"stopped", "starting", "running", "paused"}.at(static_cast<std::size_t>(activity));
+  }
   std::int64_t lag() const;
   std::optional<std::int64_t> behind_ms() const;  // of the partition that is furthest behind
   std::uint64_t doubts() const;
@@ -34,6 +42,8 @@ struct MergeStatus : TopicList {
 };
 
 // Asks only the clusters, so it works whether or not the merge runs. Throws std::runtime_error if one cannot be used.
-Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination);
+// `unsubscribed` is the activity of a topic without an instance.
+Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
+                                Activity unsubscribed = Activity::stopped);
 
 }  // namespace proxy::inspect

@@ -138,7 +138,7 @@ std::string choice_between(const MergeRoute& route, const Proposal& proposal) {
   return fmt::format(
       "Otherwise stop the merge, and choose an offset. Offset {} {}, and {} loses nothing but can repeat records: {}",
       proposal.offset, proposal.can_repeat ? "can lose or repeat records" : "repeats nothing but can lose records",
-      proposal.safe_offset, route.reset_command("--to-offset OFFSET"));
+      proposal.safe_offset, route.reset_command("OFFSET"));
 }
 
 std::string none_remedy(const MergeClusters& clusters) {

@@ -42,7 +42,7 @@ std::string position_remedy(const MergeRoute& route, const SurveyedPartition& pa
   verdict.reset_to = proposal.offset;
   return fmt::format("{}. Stop the merge, set the position, and start it again: {}",
                      cost_of(proposal, partition, verdict.counts),
-                     route.reset_command(fmt::format("--to-offset {}", proposal.offset)));
+                     route.reset_command(std::to_string(proposal.offset)));
 }
 
 }  // namespace
@@ -96,17 +96,11 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
 }
 
 std::string reset_all_command(const MergeClusters& clusters, const std::vector<PartitionVerdict>& verdicts) {
-  std::vector<std::string> lines;
+  std::vector<std::string> positions;
   for (const auto& one : verdicts)
     if (one.reset_to)
-      lines.push_back(shell_word(fmt::format("{},{},{}", one.source.topic, one.source.partition, *one.reset_to)));
-  if (lines.size() < 2) return "";
-  // The tool reads its file twice, so a pipe would not do.
-  return fmt::format(
-      "printf '%s\\n' {} > mirrorpid-positions.csv && {} --reset-offsets --group={} --from-file "
-      "mirrorpid-positions.csv --execute",
-      fmt::join(lines, " "), clusters.source.cluster().tool_command("kafka-consumer-groups.sh"),
-      shell_word(clusters.group));
+      positions.push_back(fmt::format("{}:{}@{}", one.source.topic, one.source.partition, *one.reset_to));
+  return positions.size() < 2 ? "" : clusters.position_command(positions);
 }
 
 }  // namespace proxy::inspect

@@ -116,7 +116,7 @@ bool MergeAudit::consult() {
     for (const auto& verdict : verdicts)
       for (const auto& remedy : verdict.all_remedies()) must_run |= follow(remedy, verdict.source);
     for (const auto& partition : std::exchange(without_position_, {}))
-      hub_.reset(site_, partition, site_.cluster().log_start(partition));  // --to-earliest
+      hub_.reset(site_, partition, site_.cluster().log_start(partition));  // @earliest
     if (!must_run)
       return std::ranges::none_of(verdicts, [this](const auto& one) {
         return one.counts.missing > 0 || (one.counts.by_content > 0 && hub_.has(Event::destination_moves));
@@ -233,7 +233,7 @@ void MergeAudit::judge_missing_position(const TopicPartition& partition) {
 void MergeAudit::judge(const MergeStatus& status, bool has_caught_up) {
   std::map<TopicPartition, std::int64_t> reached;
   for (const auto& topic : status.topics) {
-    require(!topic.is_being_merged, "status shows a stopped merge as running");
+    require(!topic.is_being_merged(), "status shows a stopped merge as running");
     for (TopicPartition partition{topic.name, 0}; const auto& lag : topic.partitions) {
       require(lag.source_end == site_.cluster().log_end(partition), "status shows a wrong end of the source");
       require(!has_caught_up || lag.offsets == 0, "status shows a lag after a complete run");
@@ -266,7 +266,7 @@ bool MergeAudit::follow(const Finding& finding) {
     site_.route.merge->accepted.insert(finding.type->code);
   }
   if (is_problem && finding.is(found::position_reset)) follow_reset(finding.text(), partition_of(finding));
-  if (is_loss(finding) && has_words(finding.remedy, "--to-current")) {
+  if (is_loss(finding) && has_words(finding.remedy, "@current")) {
     world_.happen("remedy: accept the loss");
     const auto partition = partition_of(finding);
     hub_.reset(site_, partition,
@@ -309,7 +309,7 @@ bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partiti
                             "Raise its retention", "retention is unlimited", "has equal records"})
     if (has_words(remedy, words)) return false;
   world_.note(fmt::format("verify {} at {}: {}", to_string(partition), site_.name, remedy));
-  if (has_words(remedy, "--reset-offsets"))
+  if (has_words(remedy, "position set"))
     follow_reset(remedy, partition);
   else
     require(has_words(remedy, "Let it run"), "verify has an unexpected remedy: " + remedy);
@@ -324,8 +324,8 @@ void MergeAudit::follow_reset(const std::string& remedy, const TopicPartition& p
                         fmt::format("--group={} --topic={}:{} ", hub_.group(), partition.topic, partition.partition)),
           "the remedy has a wrong cluster, group or partition: " + remedy);
   const bool is_proved = !has_words(remedy, "No offset is proved");
-  const auto offset = is_proved ? number_after(remedy, "--to-offset ")
-                                : number_after(remedy.substr(remedy.rfind("Offset ")), "records, and ");
+  const auto offset =
+      is_proved ? number_after(remedy, "@") : number_after(remedy.substr(remedy.rfind("Offset ")), "records, and ");
   if (!is_proved)
     hub_.excuse_repetition(because::remedy, [&](const Ledger::Record& record) {
       return record.is_in(site_.name, partition) && record.offset >= offset && !record.copies.offsets.empty();

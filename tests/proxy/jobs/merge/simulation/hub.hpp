@@ -72,7 +72,7 @@ class Hub {
   void write(const Site& site, const TopicPartition& partition, const std::vector<codec::Record>& records,
              const codec::BatchOptions& options = {});
   void write_as_other(const TopicPartition& target);
-  // As kafka-consumer-groups.sh does.
+  // As `position set` does.
   void reset(const Site& site, const TopicPartition& partition, std::int64_t offset);
 
   // The records, also future ones, from the offsets on that are committed now. Without a site, of all.

@@ -126,9 +126,9 @@ class Replacement {
       return std::stoll(remedy.substr(remedy.rfind(words) + words.size()));
     };
     std::int64_t offset = 0;
-    if (!has_words(remedy, "--to-offset OFFSET")) {
+    if (!has_words(remedy, "@OFFSET")) {
       world_.happen("copier: proved offset");
-      offset = number_after("--to-offset ");
+      offset = number_after("@");
     } else if (world_.one_in(2)) {
       world_.happen("copier: higher offset");
       offset = number_after("Offset ");
@@ -145,7 +145,7 @@ class Replacement {
   void follow_verify() {
     for (const auto& verdict : ask_verify(world_, route_))
       for (const auto& remedy : verdict.all_remedies())
-        if (has_words(remedy, "--reset-offsets"))
+        if (has_words(remedy, "position set"))
           follow_reset(logs_.at(static_cast<std::size_t>(verdict.source.partition)), remedy);
   }
 
@@ -155,7 +155,7 @@ class Replacement {
     for (const auto& finding : ask_status(world_, route_).findings.with(proxy::Severity::problem)) {
       if (!lacks_position(finding)) continue;
       waits = true;
-      if (has_words(finding.text(), "--reset-offsets"))
+      if (has_words(finding.text(), "position set"))
         follow_reset(logs_.at(has_words(finding.message, "partition 1") ? 1 : 0), finding.text());
       else
         route_.merge->earlier_copies = config::EarlierCopies::resume;

@@ -1,0 +1,93 @@
+#include "proxy/jobs/merge/import/position_change.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/jobs/merge/import/merge_group.hpp"
+#include "proxy/jobs/merge/inspect/verify/verify.hpp"
+
+namespace proxy::offset_import {
+namespace {
+
+using Place = WantedPosition::Place;
+
+void refuse(PositionPlan& plan, std::string subject, std::string message, std::string remedy) {
+  plan.refusals.add(refused::bad_offset, Severity::problem, {std::move(subject)}, std::move(message),
+                    std::move(remedy));
+}
+
+void plan_change(const inspect::SurveyedPartition& partition, const WantedPosition& wanted, PositionPlan& plan) {
+  const auto name = to_string(partition.from);
+  const auto before = partition.position();
+  if (wanted.place == Place::current && !before)
+    return refuse(plan, name, "it has no position to confirm", "Name an offset, or `earliest`");
+  const auto after = std::array{wanted.offset, partition.log_start, partition.stable_end, before.value_or(0)}.at(
+      static_cast<std::size_t>(wanted.place));
+  // A current position before the log start stays, so that the merge reports what was deleted.
+  if (after > partition.end || (after < partition.log_start && wanted.place != Place::current))
+    return refuse(plan, name,
+                  fmt::format("offset {} is outside the source's log, which goes from {} to {}", after,
+                              partition.log_start, partition.end),
+                  "Name an offset in that range");
+  const auto next = std::clamp(before.value_or(partition.start()), partition.log_start, partition.end);
+  const auto moved = std::max(after, partition.log_start) - next;
+  plan.changes.push_back({partition.from, before, after, before ? std::max<std::int64_t>(-moved, 0) : 0,
+                          std::max<std::int64_t>(moved, 0)});
+}
+
+}  // namespace
+
+Async<PositionPlan> plan_positions(const group_move::NamedMerge& merge, std::vector<WantedPosition> wanted) {
+  const auto clusters = co_await inspect::open_clusters(merge.config, merge.source, merge.destination);
+  PositionPlan plan{clusters->group};
+  auto probe = merge.source.retry(
+      [&](kafka::Freshness) { return merge.source.probe_group(plan.group, kafka::Permission::read); });
+  co_await probe;
+  const auto selection = select_topics(merge.config, "", merge.source.metadata(), {});
+  co_await inspect::require_own_source_id(*clusters, selection);
+  auto obstacle = co_await find_running_merge(*clusters);
+  if (obstacle) plan.refusals.add(std::move(*obstacle));
+
+  inspect::TopicList list;
+  auto partitions = co_await survey(*clusters, selection, list, inspect::NewTopics::as_they_are);
+  if (!list.findings.all().empty()) throw BlockedError(list.findings.all().front().text());
+  co_await inspect::add_commits_without_destination(*clusters, partitions);
+  std::multimap<std::string_view, const inspect::SurveyedPartition*> by_topic;
+  for (const auto& partition : partitions) by_topic.emplace(partition.from.topic, &partition);
+  std::set<TopicPartition> named;
+  for (const auto& one : wanted) {
+    bool is_found = false;
+    for (auto [at, end] = by_topic.equal_range(one.topic); at != end; ++at) {
+      const auto& partition = *at->second;
+      if (one.partition.value_or(partition.from.partition) != partition.from.partition) continue;
+      is_found = true;
+      if (!named.insert(partition.from).second)
+        refuse(plan, to_string(partition.from), "it is named twice", "Give it one position");
+      else
+        plan_change(partition, one, plan);
+      if (partition.is_being_merged && !plan.refusals.has(refused::members))
+        plan.refusals.add(refused::members, Severity::problem, {one.topic}, "a merge in another group copies it",
+                          "Stop all its instances");
+    }
+    if (!is_found)
+      refuse(plan, one.partition ? fmt::format("{}-{}", one.topic, *one.partition) : one.topic,
+             "the source has no such partition for this merge", "Use the source's topic name and partition number");
+  }
+  co_return plan;
+}
+
+Async<Findings> commit_positions(const group_move::NamedMerge& merge, std::vector<WantedPosition> wanted,
+                                 PositionPlan plan) {
+  auto again = co_await plan_positions(merge, std::move(wanted));
+  const auto place = [](const PositionChange& one) { return std::tie(one.partition, one.before); };
+  if (again.refusals.all().empty() && !std::ranges::equal(plan.changes, again.changes, {}, place, place))
+    again.refusals.add(refused::changed, Severity::problem, {},
+                       "the merge's positions have changed during this command",
+                       "Make sure that the merge has stopped, and repeat the command");
+  if (!again.refusals.all().empty()) co_return again.refusals;
+  kafka::GroupOffsets offsets;
+  for (const auto& change : plan.changes) offsets[change.partition] = {change.after};
+  co_await commit_from_outside(merge.source, plan.group, std::move(offsets));
+  co_return Findings();
+}
+
+}  // namespace proxy::offset_import

@@ -1,0 +1,38 @@
+#pragma once
+#include "proxy/jobs/merge/groups/sources.hpp"
+#include "proxy/jobs/merge/import/plan.hpp"
+
+// `position set`: an operator moves or confirms the positions of a stopped merge.
+namespace proxy::offset_import {
+
+struct WantedPosition {
+  enum class Place { offset, earliest, latest, current };
+
+  std::string topic;
+  std::optional<std::int32_t> partition = {};  // nothing: all
+  Place place = Place::offset;
+  std::int64_t offset = 0;
+};
+
+struct PositionChange {
+  kafka::TopicPartition partition;
+  std::optional<std::int64_t> before;  // nothing: it has no position
+  std::int64_t after = 0;
+  // In offsets, which can be more than the records.
+  std::int64_t repeated = 0, skipped = 0;
+};
+
+struct PositionPlan {
+  std::string group = {};
+  std::vector<PositionChange> changes = {};
+  Findings refusals = {};
+};
+
+// Only reads. Throws std::runtime_error if a cluster cannot be used.
+Async<PositionPlan> plan_positions(const group_move::NamedMerge& merge, std::vector<WantedPosition> wanted);
+
+// Plans again, because the operator may have been asked in between. Returns the refusals.
+Async<Findings> commit_positions(const group_move::NamedMerge& merge, std::vector<WantedPosition> wanted,
+                                 PositionPlan plan);
+
+}  // namespace proxy::offset_import

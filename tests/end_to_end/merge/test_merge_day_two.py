@@ -1,0 +1,162 @@
+"""A hub's life after its first day, with only the program and one file."""
+
+import json
+import subprocess
+import time
+import unittest
+
+from tests.end_to_end import admin, copying, kafka, source_topics
+from tests.end_to_end.merge import commands, merging
+from tests.end_to_end.merge.commands import PROBLEM
+from tests.end_to_end.served_file import TIMEOUT, ServedFile
+from tests.end_to_end.switch.clusters import DefaultCluster
+from tests.end_to_end.versions import long_only
+from tests.proxy import browser
+from tests.support.process import wait_until
+
+EU, US, HUB = (DefaultCluster("4.4.0") for _ in range(3))
+
+
+def setUpModule():
+    kafka.start_all([EU, US, HUB])
+    for cluster in (EU, US, HUB):
+        unittest.addModuleCleanup(cluster.close)
+        admin.coordinator(cluster, "any")
+
+
+def merge(name, site, topic, **settings):
+    return {"name": name, "source_id": name, "source": site.settings(), "topics": [topic], **settings}
+
+
+def write(site, topic, producer, count):
+    """Batches of one record, of an idempotent producer."""
+    for sequence in range(count):
+        options = {"producer_id": producer, "producer_epoch": 0, "base_sequence": sequence}
+        source_topics.produce(site, topic, [(None, b"%d-%d" % (producer, sequence))], timestamp=now(), **options)
+
+
+def now():
+    return int(time.time() * 1000)
+
+
+@long_only
+class DayTwo(unittest.TestCase):
+    def hub_file(self, *merges):
+        return ServedFile(self, {"destination": HUB.settings(), "merges": list(merges)})
+
+    def wait_for_records(self, topic, count):
+        wait_until(lambda: topic in HUB.topics() and merging.end_sum(HUB, topic) == count, TIMEOUT, f"{count} records")
+
+    def test_a_site_is_added_paused_repeated_named_and_retired(self):
+        EU.create_topic("orders", 3)
+        US.create_topic("orders", 12, configs={"retention.ms": 1_209_600_000})
+        write(EU, "orders", 7, 5)
+        write(US, "orders", 7, 5)
+        # With one region, the second site needs salts.
+        eu, us = merge("eu", EU, "orders", region=1), merge("us", US, "orders", region=1, batches="keep")
+        file = self.hub_file(eu)
+        service = file.serve()
+        wait_until(file.status, TIMEOUT, "the admin endpoint")
+        self.assertNotIn("Start the merge", file.attempt("status").stdout)
+        self.wait_for_records("orders", 5)
+
+        planned = self.hub_file(eu, us)
+        self.assertRegex(planned.run("check", "--connect"), "merge us: would grow topic orders from 3 to 12 .*UNDONE")
+        changes = [(one["change"], one["settings"]) for one in planned.report("check", "--connect")["plan"]]
+        self.assertEqual(changes, [("grow", {}), ("alter", {"retention.ms": "1209600000"})])
+        self.assertEqual(len(HUB.leaders("orders")), 3)
+        file.settings["merges"].append(us)
+        file.reload()
+        self.wait_for_records("orders", 10)
+        self.assertEqual((len(HUB.leaders("orders")), admin.configs(HUB, "orders")["retention.ms"]), (12, "1209600000"))
+
+        us["paused"] = ["orders"]
+        file.reload()
+        file.wait_for("status", text="the topic is paused")
+        wait_until(lambda: "merge ended" in service.log(), TIMEOUT, "the former merge to end")
+        US.write("orders", b"waiting")
+        (topic,) = file.report("status", "--merge", "us")["merges"][0]["topics"]
+        self.assertEqual((topic["state"], topic["lag_offsets"]), ("paused", 1))
+        wait_until(lambda: file.status()["merges"][-1]["lag_offsets"] == 1, TIMEOUT, "the instance's lag")
+        self.assertEqual(merging.end_sum(HUB, "orders"), 10)
+        del us["paused"]
+        file.reload()
+        self.wait_for_records("orders", 11)
+
+        joined, salted = file.report("decode", "orders:0@3", "orders:0@6")
+        self.assertEqual((joined["source"], joined["producer"], joined["original"]), ("eu", "7", "orders:0@3"))
+        self.assertEqual((salted["source"], salted["producer"], salted["salted"]), ("us", "7", True))
+        file.run("decode", "orders:0@99", exit_code=1)
+
+        repeat = ("position", "set", "--merge", "eu", "orders:0@3")
+        self.assertIn("[members]", file.run(*repeat, "--yes", exit_code=PROBLEM))
+        file.run("position", "set", "orders:0@3", exit_code=2)
+        self.assertEqual(service.terminate(), 0)
+        self.assertIn("repeats up to 2 records", file.run(*repeat, exit_code=1))  # nobody confirms
+        file.run(*repeat, "--yes")
+        file.serve()
+        self.wait_for_records("orders", 13)
+
+        file.wait_for("status", "--merge", "us")
+        file.run("verify", "--merge", "us")
+        file.settings["merges"].remove(us)
+        file.reload()
+        file.wait_for("status")
+        self.assertIn("source us, producer 7, with a salt", file.run("decode", "orders:0@6"))
+
+    def test_a_script_gets_a_summary_and_a_command_line_gets_its_missing_option_and_its_remedy(self):
+        EU.create_topic("clicks")
+        EU.write("clicks", b"1", b"2")
+        site = ("--source-id", "eu", "--region", "1")
+        job = commands.Merge(EU, HUB, "clicks", *site)
+        once = copying.command("merge", EU, HUB, "clicks", *site, "--once", "--format", "json")
+        summary = json.loads(subprocess.run(once, capture_output=True, check=True, timeout=TIMEOUT).stdout)
+        self.assertEqual((summary["ok"], summary["records"], summary["topics"][0]["topic"]), (True, 2, "clicks"))
+        for command in ("status", "verify"):
+            code, output = copying.run(command, EU, HUB, "clicks")
+            self.assertEqual((code, "add --merged --source-id eu" in output), (2, True), output)
+
+        EU.write("clicks", b"lost", b"3")
+        EU.delete_records("clicks", 3)
+        job.once(exit_code=1)
+        commands.follow(job.status(PROBLEM))
+        job.once()
+        self.assertEqual(HUB.values("clicks"), [b"1", b"2", b"3"])
+
+    def test_the_pages_of_two_instances_say_what_they_cover(self):
+        EU.create_topic("large", 2)
+        HUB.create_topic("large", 2, configs={"max.message.bytes": 1000})
+        files = [self.hub_file(merge("eu", EU, "large", region=1)) for _ in range(2)]
+        for file in files:
+            file.serve()
+
+        def wait_for_states(*wanted):
+            def states():
+                merges = [file.status().get("merges", [{}])[0] for file in files]
+                return sorted((one.get("partitions_copying", 0), one.get("partitions_waiting", 0)) for one in merges)
+
+            wait_until(lambda: states() == sorted(wanted), TIMEOUT, "the partitions")
+
+        def headlines():
+            pages = [[browser.show(file.url, width=width) for width in (1280, 390)] for file in files]
+            for desktop, phone in pages:
+                self.assertEqual(desktop.headline, phone.headline)
+                self.assertIn("This instance has 1 of 2 partitions", phone.text)
+                self.assertIn("table", phone.names)
+                self.assertNotIn("Salts", phone.text)
+            return sorted(desktop.headline for desktop, _ in pages)
+
+        healthy = "✓ Healthy in this instance's 1 of 2 partitions."
+        wait_for_states((1, 0), (1, 0))
+        self.assertEqual(headlines(), [healthy, healthy])
+        EU.write("large", bytes(5000))
+        wait_for_states((1, 0), (0, 1))
+        self.assertEqual(headlines(), ["! Merge eu is blocked on large-0.", healthy])
+        report = json.loads(files[0].wait_for("status", "--format", "json", exit_code=PROBLEM, text='"blocked"'))
+        (blocked,) = (one for one in report["merges"][0]["findings"] if one["code"] == "blocked")
+        self.assertEqual(blocked["partition"], 0)
+        self.assertIn("max.message.bytes", blocked["remedy"])
+
+
+if __name__ == "__main__":
+    unittest.main()

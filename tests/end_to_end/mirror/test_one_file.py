@@ -1,0 +1,118 @@
+"""One file and one running service serve both directions of a mirror."""
+
+import itertools
+import threading
+import unittest
+
+from tests.end_to_end import admin, kafka
+from tests.end_to_end.served_file import TIMEOUT, ServedFile
+from tests.end_to_end.switch.clusters import DefaultCluster
+from tests.end_to_end.versions import long_only
+from tests.support.process import wait_until
+
+
+class Traffic:
+    """Writes numbers to a cluster until it refuses or is lost, and remembers those that were acknowledged."""
+
+    numbers = itertools.count()
+
+    def __init__(self, cluster):
+        self.acknowledged = []
+        self._ending = threading.Event()
+        self._thread = threading.Thread(target=self._write, args=(cluster,), daemon=True)
+        self._thread.start()
+        wait_until(lambda: len(self.acknowledged) > 20, TIMEOUT, "traffic")
+
+    def _write(self, cluster):
+        while not self._ending.wait(0.02):
+            value = b"%040d" % next(self.numbers)
+            try:
+                cluster.write("orders", value)
+            except Exception:
+                return
+            self.acknowledged.append(value)
+
+    def stop(self):
+        self._ending.set()
+        self._thread.join(TIMEOUT)
+        return self.acknowledged
+
+
+@long_only
+class OneFile(unittest.TestCase):
+    def start(self, *topics):
+        self.a, self.b = DefaultCluster("4.4.0"), DefaultCluster("4.4.0")
+        for cluster in (self.a, self.b):
+            self.addCleanup(cluster.close)
+        kafka.start_all([self.a, self.b])
+        for topic in topics:
+            self.a.create_topic(topic)
+        mirror = {"name": "dr", "source": self.a.settings(), "topics": [".*"]}
+        self.file = ServedFile(self, {"destination": self.b.settings(), "state": "off", "mirrors": [mirror]})
+        self.service = self.file.serve()
+
+    def wait_until_ready(self, source, destination):
+        direction = f"The source is {source.bootstrap[0]}, and the destination is {destination.bootstrap[0]}."
+        self.file.wait_for("status", text=direction)
+
+    def fail_over(self, lost, standby):
+        """Requires that only the latest records are lost, and makes the lost cluster the standby."""
+        traffic = Traffic(lost)
+        self.wait_until_ready(lost, standby)
+        lost.kill(1)
+        acknowledged = traffic.stop()
+        report = self.file.report("failover", "--yes")
+        self.assertEqual(report["destination"], standby.bootstrap[0])
+        self.file.run("failover", "--yes")
+        copied = set(standby.values("orders"))
+        missing = [value for value in acknowledged if value not in copied]
+        self.assertEqual(missing, acknowledged[len(acknowledged) - len(missing) :])
+        self.assertLess(len(missing), 50)
+        self.kept += acknowledged[: len(acknowledged) - len(missing)]
+        lost.start(1)
+        saved = self.file.directory / f"{lost.cluster_id}.jsonl"
+        self.file.wait_for("reverse", "--save-diverged", str(saved), "--recopy", "--yes")
+
+    def test_over_back_and_over_again_under_traffic(self):
+        self.start("orders")
+        self.kept = []
+        self.fail_over(self.a, self.b)
+
+        self.b.create_topic("created-later")
+        self.b.write("created-later", b"new")
+        admin.commit(self.b, "billing", "orders", {0: 7})
+        traffic = Traffic(self.b)
+        self.wait_until_ready(self.b, self.a)
+        self.assertEqual(self.file.report("promote", "--yes")["destination"], self.a.bootstrap[0])
+        self.kept += traffic.stop()
+        self.assertEqual(self.a.values("created-later"), [b"new"])
+        self.assertEqual(admin.committed(self.a, "billing", "orders"), {0: 7})
+        self.file.wait_for("reverse", "--yes")
+
+        self.fail_over(self.a, self.b)
+        self.fail_over(self.b, self.a)
+        self.wait_until_ready(self.a, self.b)
+        self.file.run("verify")
+        kept = set(self.kept)
+        self.assertEqual([value for value in self.a.values("orders") if value in kept], self.kept)
+        self.assertIsNone(self.service.exit_code)
+
+    def test_topics_in_different_directions_and_an_instance_that_returns(self):
+        self.start("orders", "clicks")
+        self.wait_until_ready(self.a, self.b)
+        self.assertEqual(self.service.terminate(), 0)
+        self.file.run("promote", "orders", "--yes")
+        self.file.run("reverse", "orders", "--yes")
+        self.file.serve()
+        self.a.write("clicks", b"forth")
+        self.b.write("orders", b"back")
+        self.wait_until_ready(self.b, self.a)
+        sources = {one["name"]: one["source"] for one in self.file.report("verify")["mirrors"]}
+        self.assertEqual(sources, {"dr": self.a.bootstrap[0], "dr:reversed": self.b.bootstrap[0]})
+        self.assertEqual((self.b.values("clicks"), self.a.values("orders")), ([b"forth"], [b"back"]))
+        self.assertIn("go in both directions", self.file.run("promote", "--yes", exit_code=3))
+        self.assertEqual(self.file.report("promote", "orders", "--yes")["destination"], self.a.bootstrap[0])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,114 @@
+// One file serves both directions of a mirror.
+#include "proxy/jobs/mirror/lifecycle/direction.hpp"
+#include "tests/proxy/jobs/world/pair.hpp"
+
+namespace standby {
+namespace {
+
+using proxy::Promoted;
+using Names = std::set<std::string>;
+
+struct OneFile : Pair {
+  explicit OneFile(const memory::Options& options = {}) : Pair(options, options) {
+    forth.config.origin = config::Origin::mirrors;
+    back.config = proxy::reversed(forth.config, back.config.source);
+    create_orders();
+    a.create_topic("clicks", 1, 1);
+    start();
+  }
+
+  proxy::Directions directions(Promoted promoted = Promoted::goes_forward) {
+    Clients clients(*this, forth);
+    return clock.run(find_directions(forth.config, back.config.source, clients.source, clients.destination, promoted));
+  }
+  bool wants_reversed_mirror() {
+    run_for(40s);
+    return mirror->status().has_reversed_topics;
+  }
+  void move_and_reverse(Route there, Route again, const std::string& topics = ".*") {
+    there.config.topics = again.config.topics = {topics};
+    expect(0, Verb::promote, there);
+    expect(0, Verb::reverse, again);
+  }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(OneFile, "a file's topics go back from `reverse` until the next one") {
+  const Names both{"clicks", "orders"};
+  expect(0, Verb::promote, forth);
+  CHECK((directions().back.empty() && !wants_reversed_mirror()));
+  expect(0, Verb::reverse, back);
+  CHECK((directions().back == both && directions().forward.empty() && wants_reversed_mirror()));
+  CHECK_THAT(expect(3, Verb::promote, forth), mentions("other direction"));
+
+  expect(0, Verb::promote, back);
+  CHECK((directions().back == both && !wants_reversed_mirror()));
+  expect(0, Verb::reverse, forth);
+  CHECK(directions().back.empty());
+  expect(0, Verb::promote, forth);
+  CHECK(directions().back.empty());
+}
+
+TEST_CASE_METHOD(OneFile, "a file's topics can go in different directions") {
+  move_and_reverse(forth, back, "orders");
+  CHECK((directions().back == Names{"orders"} && directions().forward == Names{"clicks"}));
+  CHECK(wants_reversed_mirror());
+  const auto reversed = start_mirror(*this, back);
+  fill(b, orders, 5);
+  fill(a, {"clicks", 0}, 5);
+  CHECK((has_copy(b, a) && has_copy(a, b, "clicks")));
+  b.stop();
+  CHECK((directions().back == Names{"orders"} && !directions().has_destination));
+}
+
+TEST_CASE_METHOD(OneFile, "a reversed mirror copies new topics, but not the copies of a third cluster") {
+  auto& third = add(named("c"));
+  third.create_topic("theirs", 1, 1);
+  fill(third, {"theirs", 0}, 1);
+  REQUIRE(copy_once(route(third, b)) == 0);
+  move_and_reverse(forth, back, "orders|clicks");
+  const auto reversed = start_mirror(*this, back);
+  b.create_topic("new", 1, 1);
+  fill(b, {"new", 0}, 1);
+  REQUIRE(has_copy(b, a, "new"));
+  CHECK(directions().back.contains("new"));
+  CHECK_FALSE(a.has_topic("theirs"));
+  CHECK(status(back).is_ready());
+}
+
+TEST_CASE_METHOD(OneFile, "the copies of another file's opposite mirror do not go back") {
+  b.create_topic("theirs", 1, 1);
+  REQUIRE(copy_once(route(b, a)) == 0);
+  auto wave = forth;
+  wave.config.topics = {"orders"};
+  expect(0, Verb::promote, wave);
+  CHECK((directions().back.empty() && !wants_reversed_mirror()));
+}
+
+TEST_CASE("permissions for only one direction give no false success after `reverse`") {
+  OneFile pair(secured);
+  pair.move_and_reverse(pair.forth, pair.back);
+  const bool hides_records = GENERATE(false, true);
+  auto denial = hides_records ? allow(mirror_user, Operation::all, proxy::records_topic_name)
+                              : allow(mirror_user, Operation::write, "orders");
+  denial.permission = Acl::Permission::deny;
+  pair.a.add_acl(denial);
+  pair.fill(pair.b, orders, 5);
+  const auto reversed = start_mirror(pair, pair.back);
+  pair.run_for(1min);
+  const auto& path = pair.directions().back.empty() ? pair.forth : pair.back;
+  CHECK_FALSE(pair.status(path).is_ready());
+  CHECK(pair.run(Verb::promote, path).exit_code != 0);
+}
+
+TEST_CASE_METHOD(OneFile, "a failover back is found again while the destination is lost") {
+  move_and_reverse(forth, back);
+  b.stop();
+  REQUIRE(directions().back.size() == 2);
+  run(Verb::failover, back);
+  CHECK(directions().back.empty());
+  CHECK(directions(Promoted::goes_back).back.size() == 2);
+}
+
+}  // namespace standby
