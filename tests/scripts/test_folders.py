@@ -14,7 +14,7 @@ ROOMS = {  # a room includes itself and those behind it
     "proxy/app": ("commands", "demo", "admin", "service", "job_metrics", "console"),
     "proxy/app/console": ("verdict", "options", "explain", "text"),
     "proxy/jobs": ("switching", "mirror", "merge", "copy"),
-    "proxy/jobs/merge/inspect": ("check", "status", "earlier_copies", "verify", "survey"),
+    "proxy/jobs/merge/inspect": ("check", "status", "earlier_copies", "verify", "trace", "survey"),
     "proxy/relay": ("preflight", "server", "session", "logins", "filters"),
     "proxy/kafka": ("mock", "clusters", "identity", "net", "client"),
     "mapping": ("state",),
