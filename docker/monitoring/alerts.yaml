@@ -413,7 +413,7 @@ groups:
             A failover could lose records or skip input.
 
             Follow the remedies of `mirrorpid status`. If it says Ready, read each instance's `failover_obstacles` in
-            `/api/v1/status`. Silence the alert for a long first copy. If all topics have moved, stop the old mirror.
+            `/api/v1/status`. Silence the alert for a long first copy. If all topics have moved, run `reverse`.
           runbook_url: file:///usr/share/doc/mirrorpid/docs/runbook.md#mirrorpidstandbynotready
       - alert: MirrorpidMirrorProblem
         expr: mirrorpid_mirror_problem == 1

@@ -66,11 +66,14 @@ class ServedFile:
     def url(self):
         return f"http://127.0.0.1:{self.port}/"
 
+    def get(self, path):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(self.url + path, timeout=30) as response:
+            return response.read().decode()
+
     def status(self):
         """That of the admin endpoint. Empty until it listens."""
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with opener.open(self.url + "api/v1/status", timeout=30) as response:
-                return json.load(response)
+            return json.loads(self.get("api/v1/status"))
         except OSError:
             return {}

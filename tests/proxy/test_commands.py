@@ -91,10 +91,10 @@ class Map(unittest.TestCase):
                 self.assertEqual((code, out), (2, ""))
                 self.assertTrue(err)
 
-    def test_a_cluster_id_that_is_no_uuid_is_told_with_the_way_out(self):
-        code, _, err = run("map", "--cluster-id", "lkc-7xz9q", 5)
-        self.assertEqual(code, 2)
-        self.assertIn("--region", err)
+    def test_a_site_s_name_has_a_region_of_its_own(self):
+        results = [run("map", "--cluster-id", name, 5) for name in ("eu", "us")]
+        self.assertEqual([code for code, _, _ in results], [0, 0])
+        self.assertNotEqual(results[0][1], results[1][1])
 
 
 class Decode(unittest.TestCase):
@@ -172,10 +172,10 @@ class BrokenConfiguration(CommandCase):
     def test_all_errors_of_a_file_at_once_with_line_and_column(self):
         path = self.write(
             "version: 1\nstate: off\ndestination:\n  bootstrap_server: [a:1]\nsources:\n"
-            "  - name: eu\n    cluster_id: not-a-uuid\n    listen: 127.0.0.1:99999\n"
+            "  - name: eu\n    cluster_id: [eu]\n    listen: 127.0.0.1:99999\n"
             "    nodes: {advertise: h, first_port: 1000}\nlimits: {drain_timeout: 3 parsecs}\n"
         )
-        err = self.assert_refused(path, "bootstrap_servers", "99999", "not-a-uuid", "parsecs")
+        err = self.assert_refused(path, "bootstrap_servers", "99999", ":7:17: ", "parsecs")
         places = re.findall(re.escape(str(path)) + r":(\d+):(\d+): ", err)
         self.assertGreaterEqual(len({line for line, _ in places}), 4, err)
 
@@ -205,8 +205,10 @@ class BrokenConfiguration(CommandCase):
         sources = [f"name: s{i}\n    cluster_id: {one}" for i, one in enumerate((CLUSTER_ID, CLUSTER_ID[:-1] + "h"))]
         self.assert_refused(self.config(*sources), "same UUID", "'s0'")
 
-    def test_a_cluster_id_that_is_no_uuid_names_the_fix(self):
-        self.assert_refused(self.config("name: eu\n    cluster_id: lkc-7xz9q"), "lkc-7xz9q", "`region`", ":8:17")
+    def test_a_site_s_name_needs_no_region(self):
+        code, out, err = run("check", "--config", self.config("name: eu\n    cluster_id: eu"))
+        self.assertEqual((code, err), (0, ""))
+        self.assertIn("cluster eu, region ", out)
 
     def test_a_node_s_port_past_65535(self):
         path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}", first_port=65534)

@@ -38,7 +38,9 @@ class Limits(unittest.TestCase):
         self.assertIn(MORE, lines[-1])
 
     def test_problems_that_need_more_than_the_text_have_the_same_limit(self):
-        lines = self.check(large_files.separate_sources(500).replace("region:", "connections_max:"))
+        lines = self.check(
+            "state: off\n" + large_files.separate_sources(500).replace("region:", "region: 1, connections_max:")
+        )
         self.assertEqual(len(lines), 101)
         self.assertIn(MORE, lines[-1])
 

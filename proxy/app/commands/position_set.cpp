@@ -17,6 +17,8 @@ using offset_import::PositionPlan;
 
 std::string cost_text(const PositionChange& change) {
   const auto records = [](std::int64_t count) { return count_of(static_cast<std::size_t>(count), "record"); };
+  if (change.repeated > 0 && change.skipped > 0)
+    return "SKIPS up to " + records(change.skipped) + ", or repeats up to " + records(change.repeated);
   if (change.repeated > 0) return "repeats up to " + records(change.repeated);
   return change.skipped > 0 ? "SKIPS up to " + records(change.skipped) : "repeats and skips no record";
 }

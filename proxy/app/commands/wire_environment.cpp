@@ -47,7 +47,8 @@ std::unique_ptr<verdict::Connections> connections_of(Command& command, config::C
 std::vector<verdict::Job> WireEnvironment::resolve(const verdict::Job& job) {
   const auto* command = std::get_if<MirrorCommand>(&job);
   if (command == nullptr) return {job};
-  return {std::from_range, in_each_direction(*command)};
+  const auto commands = in_each_direction(*command);
+  return {commands.begin(), commands.end()};
 }
 
 std::unique_ptr<verdict::Connections> WireEnvironment::connect(verdict::Job& job) {

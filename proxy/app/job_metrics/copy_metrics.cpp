@@ -146,10 +146,12 @@ void add_mirror_series(CopySeries& series, const MirrorStatus& status, Date now)
                status.falling_behind());
   series.gauge("held_offsets", "Offsets that copies still have, although the source begins after them.",
                status.held_offsets);
-  series.gauge("failover_ready",
-               "1 if this instance knows no reason why the standby is not Ready, and nothing is over 30 s behind, or "
-               "five minutes behind an open transaction. Unlike `status`, it does not compare settings and ACLs.",
-               failover_obstacles(status, now).empty());
+  // After `reverse`, the mirror of the other direction has the standby.
+  if (!status.is_retired || !status.has_reversed_topics)
+    series.gauge("failover_ready",
+                 "1 if this instance knows no reason why the standby is not Ready, and nothing is over 30 s behind, or "
+                 "five minutes behind an open transaction. Unlike `status`, it does not compare settings and ACLs.",
+                 failover_obstacles(status, now).empty());
   series.gauge("promoted", "1 once every topic is promoted.", status.is_retired);
 }
 

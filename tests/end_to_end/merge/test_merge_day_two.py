@@ -14,12 +14,12 @@ from tests.end_to_end.versions import long_only
 from tests.proxy import browser
 from tests.support.process import wait_until
 
-EU, US, HUB = (DefaultCluster("4.4.0") for _ in range(3))
+EU, US = (DefaultCluster("4.4.0") for _ in range(2))
 
 
 def setUpModule():
-    kafka.start_all([EU, US, HUB])
-    for cluster in (EU, US, HUB):
+    kafka.start_all([EU, US])
+    for cluster in (EU, US):
         unittest.addModuleCleanup(cluster.close)
         admin.coordinator(cluster, "any")
 
@@ -41,11 +41,21 @@ def now():
 
 @long_only
 class DayTwo(unittest.TestCase):
+    def setUp(self):
+        self.hub = DefaultCluster("4.4.0")  # it remembers each source's region
+        self.addCleanup(self.hub.close)
+        kafka.start_all([self.hub])
+        admin.coordinator(self.hub, "any")
+
     def hub_file(self, *merges):
-        return ServedFile(self, {"destination": HUB.settings(), "merges": list(merges)})
+        return ServedFile(self, {"destination": self.hub.settings(), "merges": list(merges)})
 
     def wait_for_records(self, topic, count):
-        wait_until(lambda: topic in HUB.topics() and merging.end_sum(HUB, topic) == count, TIMEOUT, f"{count} records")
+        def ends():
+            return [self.hub.end_offset(topic, partition) for partition in self.hub.leaders(topic)]
+
+        # A new partition has no leader yet, and no record.
+        wait_until(lambda: topic in self.hub.topics() and sum(filter(None, ends())) == count, TIMEOUT, "the records")
 
     def test_a_site_is_added_paused_repeated_named_and_retired(self):
         EU.create_topic("orders", 3)
@@ -64,11 +74,12 @@ class DayTwo(unittest.TestCase):
         self.assertRegex(planned.run("check", "--connect"), "merge us: would grow topic orders from 3 to 12 .*UNDONE")
         changes = [(one["change"], one["settings"]) for one in planned.report("check", "--connect")["plan"]]
         self.assertEqual(changes, [("grow", {}), ("alter", {"retention.ms": "1209600000"})])
-        self.assertEqual(len(HUB.leaders("orders")), 3)
+        self.assertEqual(len(self.hub.leaders("orders")), 3)
         file.settings["merges"].append(us)
         file.reload()
         self.wait_for_records("orders", 10)
-        self.assertEqual((len(HUB.leaders("orders")), admin.configs(HUB, "orders")["retention.ms"]), (12, "1209600000"))
+        self.assertEqual(len(self.hub.leaders("orders")), 12)
+        self.assertEqual(admin.configs(self.hub, "orders")["retention.ms"], "1209600000")
 
         us["paused"] = ["orders"]
         file.reload()
@@ -78,7 +89,7 @@ class DayTwo(unittest.TestCase):
         (topic,) = file.report("status", "--merge", "us")["merges"][0]["topics"]
         self.assertEqual((topic["state"], topic["lag_offsets"]), ("paused", 1))
         wait_until(lambda: file.status()["merges"][-1]["lag_offsets"] == 1, TIMEOUT, "the instance's lag")
-        self.assertEqual(merging.end_sum(HUB, "orders"), 10)
+        self.assertEqual(merging.end_sum(self.hub, "orders"), 10)
         del us["paused"]
         file.reload()
         self.wait_for_records("orders", 11)
@@ -107,13 +118,12 @@ class DayTwo(unittest.TestCase):
     def test_a_script_gets_a_summary_and_a_command_line_gets_its_missing_option_and_its_remedy(self):
         EU.create_topic("clicks")
         EU.write("clicks", b"1", b"2")
-        site = ("--source-id", "eu", "--region", "1")
-        job = commands.Merge(EU, HUB, "clicks", *site)
-        once = copying.command("merge", EU, HUB, "clicks", *site, "--once", "--format", "json")
+        job = commands.Merge(EU, self.hub, "clicks", "--source-id", "eu")
+        once = copying.command("merge", EU, self.hub, "clicks", "--source-id", "eu", "--once", "--format", "json")
         summary = json.loads(subprocess.run(once, capture_output=True, check=True, timeout=TIMEOUT).stdout)
         self.assertEqual((summary["ok"], summary["records"], summary["topics"][0]["topic"]), (True, 2, "clicks"))
         for command in ("status", "verify"):
-            code, output = copying.run(command, EU, HUB, "clicks")
+            code, output = copying.run(command, EU, self.hub, "clicks")
             self.assertEqual((code, "add --merged --source-id eu" in output), (2, True), output)
 
         EU.write("clicks", b"lost", b"3")
@@ -121,12 +131,12 @@ class DayTwo(unittest.TestCase):
         job.once(exit_code=1)
         commands.follow(job.status(PROBLEM))
         job.once()
-        self.assertEqual(HUB.values("clicks"), [b"1", b"2", b"3"])
+        self.assertEqual(self.hub.values("clicks"), [b"1", b"2", b"3"])
 
     def test_the_pages_of_two_instances_say_what_they_cover(self):
         EU.create_topic("large", 2)
-        HUB.create_topic("large", 2, configs={"max.message.bytes": 1000})
-        files = [self.hub_file(merge("eu", EU, "large", region=1)) for _ in range(2)]
+        self.hub.create_topic("large", 2, configs={"max.message.bytes": 1000})
+        files = [self.hub_file(merge("eu", EU, "large")) for _ in range(2)]
         for file in files:
             file.serve()
 

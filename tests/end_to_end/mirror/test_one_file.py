@@ -1,6 +1,7 @@
 """One file and one running service serve both directions of a mirror."""
 
 import itertools
+import re
 import threading
 import unittest
 
@@ -55,6 +56,9 @@ class OneFile(unittest.TestCase):
         direction = f"The source is {source.bootstrap[0]}, and the destination is {destination.bootstrap[0]}."
         self.file.wait_for("status", text=direction)
 
+    def readiness(self):
+        return re.findall(r"^mirrorpid_mirror_failover_ready(.*)", self.file.get("metrics"), re.MULTILINE)
+
     def fail_over(self, lost, standby):
         """Requires that only the latest records are lost, and makes the lost cluster the standby."""
         traffic = Traffic(lost)
@@ -78,11 +82,13 @@ class OneFile(unittest.TestCase):
         self.kept = []
         self.fail_over(self.a, self.b)
 
+        self.file.wait_for("check", "--connect")
         self.b.create_topic("created-later")
         self.b.write("created-later", b"new")
         admin.commit(self.b, "billing", "orders", {0: 7})
         traffic = Traffic(self.b)
         self.wait_until_ready(self.b, self.a)
+        wait_until(lambda: self.readiness() == ['{mirror="dr:reversed"} 1'], TIMEOUT, "one ready standby")
         self.assertEqual(self.file.report("promote", "--yes")["destination"], self.a.bootstrap[0])
         self.kept += traffic.stop()
         self.assertEqual(self.a.values("created-later"), [b"new"])

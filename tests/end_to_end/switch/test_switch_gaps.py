@@ -92,7 +92,7 @@ class Gaps(SwitchCase):
         (note,) = findings(self.deployment.run("switch", "status", exit_codes=(0, 3)), "reads_markers")
         self.assertRegex(note["subjects"][0], "^position@")
         self.lose_the_active_cluster(100)
-        self.deployment.stop(0)
+        self.deployment.instances[0].terminate()  # it exits with 1 if the loss has left requests unanswered
         self.assert_nothing_is_skipped(self.deployment.run(*self.deployment.aimed_at(self.b), *FAIL_OVER))
 
     def test_a_standby_that_lags_by_100_000_records_and_a_command_that_is_killed(self):
@@ -160,6 +160,7 @@ class Refusals(SwitchCase):
         deployment = self.deploy(a, b)
         self.client(deployment, go_program(), deployment.bootstrap, TOPIC, "kafkago", "write").wait_for("sent")
         deployment.wait_for_refusal(b, "unacknowledged", TOPIC)
+        self.assertEqual(len(findings(deployment.run("switch", "status", exit_codes=(0, 3)), "unacknowledged")), 1)
         deployment.switch(b, "--accept", "unacknowledged")
 
     def test_a_standby_without_an_authorizer_gets_no_records_and_no_clients(self):

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "proxy/app/commands/direction.hpp"
 #include "proxy/app/commands/interruption.hpp"
 #include "proxy/app/commands/preflight.hpp"
 #include "proxy/app/commands/running_instance.hpp"
@@ -82,6 +83,19 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
     preflight::MirrorReport report;
     report.add(types::unchecked, Severity::failure, {}, error.what());
     return report;
+  }
+}
+
+// The trial and the listeners' nodes are those of the file's destination.
+void connect_directions(const config::Mirror& mirror, const config::Cluster& destination, CheckReport& all) {
+  MirrorCommand command;
+  command.mirror = mirror;
+  command.destination = destination;
+  for (const auto& one : in_each_direction(command)) {
+    ClusterMap::Nodes source_nodes;
+    all.add(one.mirror.is_reversed ? connect_mirror(one.mirror, one.destination, {}, source_nodes)
+                                   : connect_mirror(one.mirror, destination, all.trial, all.nodes),
+            CheckedPart::of(one.mirror));
   }
 }
 
@@ -245,8 +259,7 @@ CheckReport check_clusters(const config::Config& config, CheckDepth depth) {
     all.add(report);
     if (!report.has(Severity::failure)) all.add(connect_listeners(config));
   }
-  for (const auto& mirror : config.mirrors)
-    all.add(connect_mirror(mirror, config.destination, all.trial, all.nodes), CheckedPart::of(mirror));
+  for (const auto& mirror : config.mirrors) connect_directions(mirror, config.destination, all);
   all.add(check_node_addresses(config, all.nodes));
   if (config.switching && config.switching->peer) connect_peer(config, all);
   if (config.switching) connect_switch(config, all);

@@ -18,6 +18,10 @@ void refuse(PositionPlan& plan, std::string subject, std::string message, std::s
 void plan_change(const inspect::SurveyedPartition& partition, const WantedPosition& wanted, PositionPlan& plan) {
   const auto name = to_string(partition.from);
   const auto before = partition.position();
+  // A position for a mistyped destination would lie in wait for a later merge.
+  if (!before && !partition.has_destination)
+    return refuse(plan, name, fmt::format("it was never merged into {}", partition.to.topic),
+                  "Give this command the merge's file or all its options. A new merge begins at its `start`");
   if (wanted.place == Place::current && !before)
     return refuse(plan, name, "it has no position to confirm", "Name an offset, or `earliest`");
   const auto after = std::array{wanted.offset, partition.log_start, partition.stable_end, before.value_or(0)}.at(
@@ -29,9 +33,12 @@ void plan_change(const inspect::SurveyedPartition& partition, const WantedPositi
                               partition.log_start, partition.end),
                   "Name an offset in that range");
   const auto next = std::clamp(before.value_or(partition.start()), partition.log_start, partition.end);
-  const auto moved = std::max(after, partition.log_start) - next;
-  plan.changes.push_back({partition.from, before, after, before ? std::max<std::int64_t>(-moved, 0) : 0,
-                          std::max<std::int64_t>(moved, 0)});
+  const auto resumed = std::max(after, partition.log_start);
+  // A merge that was killed has written beyond its commit, and looks for those records only from there.
+  const bool is_unclean = partition.details() != nullptr && !partition.details()->is_clean && after != before;
+  const auto written_to = is_unclean ? partition.end : next;
+  plan.changes.push_back({partition.from, before, after, before ? std::max<std::int64_t>(written_to - resumed, 0) : 0,
+                          std::max<std::int64_t>(resumed - next, 0)});
 }
 
 }  // namespace

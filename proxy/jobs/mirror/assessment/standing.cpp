@@ -132,7 +132,10 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
   if (promoted->source_topic != topic.topic.name) return Obstacle{prefix_obstacle};
   // A topic that was recreated at the destination after a failback has only the deleted one's record to show that.
   if (is_superseded(*promoted, topic.destination.exists() && is_recreated(topic) ? topic.stored : record))
-    return Obstacle{"it has since been promoted to the destination", facts.remedy(remedies::reverse_from_live)};
+    return Obstacle{"it has since been promoted to the destination",
+                    facts.request.config.origin == config::Origin::mirrors
+                        ? "Name the topics of one direction, as in `reverse TOPIC --config FILE`"
+                        : facts.remedy(remedies::reverse_from_live)};
   const bool is_outdated_copy = record && record->state == State::mirroring &&
                                 record->source_cluster_id == facts.source.id && has_deleted_log(topic);
   if (record && record->is_copied() && record->source_topic_id != topic.topic.id && !is_outdated_copy)

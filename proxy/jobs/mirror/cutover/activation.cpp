@@ -132,7 +132,7 @@ class Activation {
       return one.is(found::foreign_records) && one.subjects.contains(topic);
     };
     if (applications_ == Applications::running && std::ranges::any_of(report_.findings.all(), is_found) &&
-        !std::ranges::contains(record.failed_for, found::foreign_records.code))
+        std::ranges::count(record.failed_for, found::foreign_records.code) == 0)
       record.failed_for.emplace_back(found::foreign_records.code);
   }
 

@@ -162,10 +162,10 @@ class Failover final : public Operation {
       const auto& record = topic.destination.record;
       if (!record || !record->is_promoted()) continue;
       for (const auto* kind : passing_kinds)
-        if (std::ranges::contains(record->failed_for, kind->code))
+        if (std::ranges::count(record->failed_for, kind->code) > 0)
           report_.warn(*kind, {}, "an earlier run of the failover has reported this finding",
                        std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
-      if (std::ranges::contains(record->failed_for, found::foreign_records.code))
+      if (std::ranges::count(record->failed_for, found::foreign_records.code) > 0)
         report_.warn(found::foreign_records, {topic.topic.destination_name},
                      "had records that no mirror wrote when it failed over",
                      "To use it as it is, add --accept foreign_records");
@@ -178,7 +178,7 @@ class Failover final : public Operation {
     if (!released || !released->is_released) co_return;
     auto live = released;
     live->is_released = false;
-    live->failed_for.append_range(passing_failures());
+    std::ranges::copy(passing_failures(), std::back_inserter(live->failed_for));
     const auto stored = co_await records_.replace(topic.destination_name, released, live);
     if (stored != TopicRecords::Stored::yes)
       throw FatalError("the record of topic " + topic.destination_name + " cannot be changed");

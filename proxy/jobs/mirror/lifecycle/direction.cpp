@@ -13,7 +13,7 @@ std::string reversed_name(const config::Mirror& mirror) {
 
 bool names_cluster(const TopicRecord& record, const config::Cluster& cluster) {
   return std::ranges::any_of(cluster.bootstrap_servers, [&](const config::HostPort& server) {
-    return std::ranges::contains(record.mirror.source, to_string(server));
+    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
   });
 }
 

@@ -55,7 +55,11 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
     return (target.has_taken_over || source_record->generation > 0) && source_record->is_copied() &&
            topic.destination_partitions > 0 && source_record->source_topic_id == topic.destination_id;
   // The file has never sent its source what other mirrors bring to its destination.
-  if (mirror.is_reversed && is_a_copy(source_record) && topic.destination_partitions == 0) return true;
+  const auto& bringer = source_record->mirror.name;
+  const bool is_another_sites = source_record->is_promoted() && source_record->source_cluster_id != target.cluster_id &&
+                                !bringer.empty() && !mirror.name.starts_with(bringer + ":");
+  if (mirror.is_reversed && (is_a_copy(source_record) || is_another_sites) && topic.destination_partitions == 0)
+    return true;
   const TopicRecord::Upstream copy{target.cluster_id, topic.destination_name};
   const auto lineage = lineage_of(source_record);
   if (topic.destination_partitions == 0)

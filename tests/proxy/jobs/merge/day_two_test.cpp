@@ -116,6 +116,7 @@ TEST_CASE_METHOD(Operated, "a paused topic keeps its lag, and fails before its r
 TEST_CASE_METHOD(Operated, "a position is set or confirmed, with what that repeats or skips") {
   using Place = WantedPosition::Place;
   CHECK(refusals_of({"orders", 0, Place::current}) == Codes{"bad_offset"});
+  CHECK(refusals_of({"orders", 0, Place::offset, 5}) == Codes{"bad_offset"});
   REQUIRE(merge_once() == 0);
   fill(a, orders, 5);
   CHECK(refusals_of({"orders", 0, Place::offset, 16}) == Codes{"bad_offset"});
@@ -135,6 +136,18 @@ TEST_CASE_METHOD(Operated, "a position is set or confirmed, with what that repea
   start_merge();
   run_for(20s);
   CHECK(refusals_of({"orders", 0, Place::earliest}) == Codes{"members"});
+}
+
+TEST_CASE_METHOD(Operated, "the repeats after a killed merge include what it has written since its commit") {
+  start_merge();
+  run_for(30s);
+  fill(a, orders, 5);
+  REQUIRE(run_until([&] { return b.log_end(orders) == 15; }));
+  mirror.reset();
+  run_for(2min);
+  const auto plan = set_position({"orders", 0, WantedPosition::Place::offset, 7});
+  REQUIRE(plan.refusals.all().empty());
+  CHECK(plan.changes.at(0).repeated == 8);
 }
 
 TEST_CASE_METHOD(Operated, "confirming a position ends the report of a loss") {

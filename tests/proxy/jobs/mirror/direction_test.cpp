@@ -62,11 +62,17 @@ TEST_CASE_METHOD(OneFile, "a file's topics can go in different directions") {
   CHECK((directions().back == Names{"orders"} && !directions().has_destination));
 }
 
-TEST_CASE_METHOD(OneFile, "a reversed mirror copies new topics, but not the copies of a third cluster") {
+TEST_CASE_METHOD(OneFile, "a reversed mirror copies new topics, but not those that came from a third cluster") {
   auto& third = add(named("c"));
   third.create_topic("theirs", 1, 1);
   fill(third, {"theirs", 0}, 1);
-  REQUIRE(copy_once(route(third, b)) == 0);
+  auto theirs = route(third, b);
+  theirs.config.name = "theirs";
+  theirs.config.origin = config::Origin::mirrors;
+  const auto their_mirror = start_mirror(*this, theirs);
+  REQUIRE(has_copy(third, b, "theirs"));
+  const bool is_promoted = GENERATE(false, true);
+  if (is_promoted) expect(0, Verb::promote, theirs);
   move_and_reverse(forth, back, "orders|clicks");
   const auto reversed = start_mirror(*this, back);
   b.create_topic("new", 1, 1);
@@ -74,7 +80,7 @@ TEST_CASE_METHOD(OneFile, "a reversed mirror copies new topics, but not the copi
   REQUIRE(has_copy(b, a, "new"));
   CHECK(directions().back.contains("new"));
   CHECK_FALSE(a.has_topic("theirs"));
-  CHECK(status(back).is_ready());
+  if (!is_promoted) CHECK(status(back).is_ready());
 }
 
 TEST_CASE_METHOD(OneFile, "the copies of another file's opposite mirror do not go back") {

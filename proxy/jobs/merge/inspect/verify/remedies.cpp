@@ -90,6 +90,8 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
     remedies.emplace_back("The partition cannot be merged from this source as it is. `mirrorpid status` says why");
   else if (const auto* fault = fault_of_position(partition, counts))
     remedies.push_back(fmt::format("{}. {}", fault, position_remedy(route, partition, evidence, verdict)));
+  else if (counts.next_missing >= 0 && clusters.is_paused(partition.from.topic))
+    remedies.emplace_back("The topic is paused. Take it out of the merge's `paused`");
   else if (counts.next_missing >= 0)
     remedies.emplace_back(
         "The merge has not got that far. Let it run, and see `mirrorpid status` if it does not advance");
