@@ -88,7 +88,8 @@ class Aiokafka(SwitchCase):
         self.wait_until_read(write(self.a, "lost", 30, **transaction.__enter__()), *running)
         self.a.kill(1)
         self.deployment.instances[0].kill()
-        self.deployment.start()
+        self.deployment.launch(0)  # it is not ready without an active cluster
+        self.deployment.wait(self.deployment.state, "the new instance")
 
         failover = (*self.deployment.aimed_at(self.b), "--failover", "--accept-data-loss")
         refusal = self.deployment.run(*failover, "--yes", exit_codes=(3,))

@@ -48,7 +48,12 @@ class Upgrade(SwitchCase):
         deployment.program = mirrorpid.program()
         deployment.restart()
         failover = (*deployment.aimed_at(b), "--failover", "--accept-data-loss")
-        deployment.wait(lambda: "30 markers" in str(deployment.run(*failover, "--dry-run")["plan"]), "the bounds")
+
+        def knows_all_bounds():
+            report = deployment.run(*failover, "--dry-run", exit_codes=(0, 3))
+            return report["result"] != "refused" and "30 markers" in str(report["plan"])
+
+        deployment.wait(knows_all_bounds, "the bounds")
         a.kill(1)
         deployment.run(*failover, "--yes")
         self.assertEqual(b.end_offset("orders", 0), 30)

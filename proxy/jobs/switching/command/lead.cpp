@@ -116,7 +116,7 @@ Async<> Lead::advance_and_confirm() {
   co_await await_instances(source_, state_);
   cutover::Report judged;  // an instance may have started meanwhile
   judge_instances(only_instances(source_.members(running_silence)), context_.config, judged);
-  require_accepted(judged.findings, {});
+  require_accepted(judged.findings, options_.accepted);
 }
 
 Async<> Lead::prepare() {

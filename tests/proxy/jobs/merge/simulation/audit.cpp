@@ -319,10 +319,10 @@ bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partiti
 // Only what the remedy has announced gets an excuse, so the ledger shows any other harm.
 void MergeAudit::follow_reset(const std::string& remedy, const TopicPartition& partition) {
   world_.happen("remedy: reset");
-  require(has_words(remedy, "--bootstrap-server " + to_string(site_.cluster().address(1))) &&
-              has_words(remedy,
-                        fmt::format("--group={} --topic={}:{} ", hub_.group(), partition.topic, partition.partition)),
-          "the remedy has a wrong cluster, group or partition: " + remedy);
+  const auto names_source = has_words(remedy, "--from " + to_string(site_.cluster().address(1))) ||
+                            has_words(remedy, "--merge " + site_.route.merge->name);
+  require(names_source && has_words(remedy, fmt::format(" {}:{}@", partition.topic, partition.partition)),
+          "the remedy has a wrong source or partition: " + remedy);
   const bool is_proved = !has_words(remedy, "No offset is proved");
   const auto offset =
       is_proved ? number_after(remedy, "@") : number_after(remedy.substr(remedy.rfind("Offset ")), "records, and ");

@@ -325,12 +325,12 @@ TEST_CASE("a semaphore grants in order, skips cancelled waiters, and lets an ove
   CHECK(last.is_done());
 }
 
-TEST_CASE("uncompressed batches of a large slice are joined although they are not small") {
+TEST_CASE("uncompressed batches of a lone partition are joined although they are not small") {
   FixedLog log;
-  const int count = GENERATE(5, 10);
+  const int count = GENERATE(10, 49);
   for (int i = 0; i < count; ++i) log.add(i, 1, 100'000);
   const auto writes = log.plan();
-  CHECK(writes.size() == (count == 5 ? 5 : 2));
+  CHECK(writes.size() == (count == 10 ? 10 : 7));
   CHECK(written(writes) == log.records);
 }
 
