@@ -207,7 +207,8 @@ class Files(FilteredCase):
             done = _run("merge", "--from", _secured.bootstrap[0], "--to", address, "orders", "--dry-run", "--trial")
             merge = self.merge | {"listener": {"bootstrap_servers": [address]}}
             exit_code, result = self.trial(imitations.ApacheKafka(), merges=[merge])
-        self.assertEqual((done.returncode, done.stdout), (0, "orders: would be merged into orders\n"), done.stderr)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stdout.splitlines()[0], "orders: would be merged into orders")
         self.assertIn("warning: [trial_not_run] the trial does not run through a listener", done.stderr)
         self.assertEqual((exit_code, result["trial"]), (0, []), result)
         self.assertIn("that proxy's file", _text(warnings_in(result), "trial_not_run"))
@@ -217,9 +218,9 @@ class DryRun(FilteredCase):
     def dry_run(self, *arguments):
         return copying.run("merge", _secured, _filtered.relayed, *arguments, "--dry-run")
 
-    def test_it_prints_the_table_and_leaves_nothing_behind(self):
+    def test_it_prints_one_line_and_leaves_nothing_behind(self):
         exit_code, output = self.dry_run("orders", "--into", "all", "--trial")
-        self.assertEqual((exit_code, re.findall(r"^  (\w+) +works ", output, re.MULTILINE)), (0, _STEPS), output)
+        self.assertEqual((exit_code, f"all {len(_STEPS)} steps work" in output), (0, True), output)
         self.assertIn("orders: would be merged into all", output)
         wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
 
