@@ -38,7 +38,8 @@ class Cases(Case):
 
     def text(self, exit_code):
         output = self.finish(self._spawn("status"), exit_code)
-        self.assertLessEqual(max(map(len, output.splitlines())), 80)
+        # A long name stays whole, on a line of its own.
+        self.assertEqual([line for line in output.splitlines() if len(line) > 80 and len(line.split()) > 1], [])
         return output
 
     def commit(self, offset, cluster=None):

@@ -213,7 +213,8 @@ class Cases(Case):
         details = " partition=0 offset=60 shifted=1 clean=[01] complete=0 first=1 marks=40:0:-1,(\\S+,)?100:60:0"
         details += r" broker=\d+ last=99:\d+ alone=60"
         self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
-        lines = [json.loads(line) for line in log.splitlines()]
+        *lines, summary = map(json.loads, log.splitlines())  # the log, and then the standard output
+        self.assertEqual(summary["records"], 60)
         self.assert_keeps("merge --once", lines[-1])
         self.assert_keeps("merge, by message", {line["message"]: line for line in lines})
 
