@@ -18,40 +18,63 @@ def commands(bench: Harness, load: str, topic_count: int, target: str) -> None:
     bench.source.append(merged | mirrored, [kafka_batch.build([(None, b"a")] * 5, timestamp=int(time.time() * 1000))])
     admin.coordinator(bench.source, load)
     source = {"bootstrap_servers": [bench.direct.source]}
+    # A mirror with an earlier load's name would report that load's topics as deselected.
+    merge, mirror = f"{load}-merge", f"{load}-mirror"
     directory = temporary_directory("commands-")
     file = directory / "mirrorpid.yaml"
     settings = {
         "version": 1,
         "destination": {"bootstrap_servers": [bench.direct.destination]},
-        "merges": [{"name": "eu", "source": source, "topics": [f"{load}-merged-.*"]}],
-        "mirrors": [{"name": "dr", "source": source, "topics": [f"{load}-mirrored-.*"]}],
+        "merges": [{"name": merge, "source": source, "topics": [f"{load}-merged-.*"]}],
+        "mirrors": [{"name": mirror, "source": source, "topics": [f"{load}-mirrored-.*"]}],
     }
     file.write_text(json.dumps(settings))
 
+    config = ("--config", str(file))
+
     def run(*words: str) -> float | None:
         began = time.monotonic()
-        command = [str(mirrorpid.program()), *words, "--config", str(file)]
-        done = subprocess.run(command, capture_output=True, timeout=600, check=False)
+        done = subprocess.run([str(mirrorpid.program()), *words], capture_output=True, timeout=600, check=False)
         return time.monotonic() - began if done.returncode == 0 else None
 
-    def measure(name: str, *words: str) -> None:
-        times = [run(*words) for _ in range(bench.rounds)]
+    def report(name: str, times: list[float | None], limit: str = "") -> None:
         if None in times:
             raise RuntimeError(f"{name} has failed")
-        bench.row(load, f"mirrorpid {name}", f"{statistics.median(filter(None, times)):.2f} s", target)
+        bench.row(load, f"mirrorpid {name}", f"{statistics.median(filter(None, times)):.2f} s", limit)
 
-    service = Process([mirrorpid.program(), "serve", "--config", file], directory / "log")
+    def measure(name: str, *words: str, limit: str = "") -> None:
+        report(name, [run(*words) for _ in range(bench.rounds)], limit)
+
+    def wait_until_ready() -> None:
+        bench.poll(lambda: run("status", *config) is not None)
+
+    def move(*words: str) -> tuple[float | None, float | None]:
+        times = run(*words, "--yes", *config), run("reverse", "--yes", *config)
+        wait_until_ready()
+        return times
+
+    addresses = ("--from", bench.direct.source, "--to", bench.direct.destination)
+    measure("merge --dry-run", "merge", *addresses, f"{load}-merged-.*", "--dry-run", limit=target)
+    service = Process([mirrorpid.program(), "serve", *config], directory / "log")
     try:
-        bench.poll(lambda: run("status") is not None)
-        measure("status of a merge", "status", "--merge", "eu")
-        measure("status of a mirror", "status", "--mirror", "dr")
-        measure("verify of a merge", "verify", "--merge", "eu")
-        measure("verify of a mirror", "verify", "--mirror", "dr")
-        measure("check --connect", "check", "--connect")
-        measure("promote --dry-run", "promote", "--dry-run")
-        measure("decode", "decode", f"{load}-merged-0:0@3")
-        measure("reload", "reload")
+        wait_until_ready()
+        measure("status of a merge", "status", "--merge", merge, *config, limit=target)
+        measure("status of a mirror", "status", "--mirror", mirror, *config, limit=target)
+        measure("verify of a merge", "verify", "--merge", merge, *config)
+        measure("verify of a mirror", "verify", "--mirror", mirror, *config)
+        measure("check --connect", "check", "--connect", *config)
+        measure("promote --dry-run", "promote", "--dry-run", *config)
+        measure("decode", "decode", f"{load}-merged-0:0@3", *config, limit=target)
+        measure("reload", "reload", *config, limit=target)
+        promoting, reversing = move("promote")
+        report("promote", [promoting])
+        report("reverse", [reversing])
+        measure("status of a reversed mirror", "status", "--mirror", mirror, *config, limit=target)
+        failing_over, reversing = move("failover", "--accept", "source_responds")
+        report("failover", [failing_over])
+        report("reverse after a failover", [reversing])
         service.terminate()
     finally:
         service.kill()
-    measure("position set", "position", "set", "--yes", *(f"{name}@current" for name in merged))
+    positions = (f"{name}@current" for name in merged)
+    measure("position set", "position", "set", "--yes", *positions, *config, limit=target)
