@@ -21,7 +21,8 @@ using Lines = std::vector<std::string>;
 std::string describe(const cutover::PartitionReport& partition) {
   auto text = fmt::format("ends at offset {}", partition.end_offset);
   if (const auto& range = partition.diverged; range && range->to != range->from)
-    text += fmt::format(", diverged from offset {} with {} records", range->from, range->records);
+    text += fmt::format(", diverged from offset {} with {}", range->from,
+                        count_of(static_cast<std::size_t>(range->records), "record"));
   if (partition.lag && partition.lag_age_ms > 0)
     text += fmt::format(", last known lag {} ({} ago)", *partition.lag,
                         duration_text(static_cast<double>(partition.lag_age_ms) / 1000));

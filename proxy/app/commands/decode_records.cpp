@@ -129,6 +129,7 @@ int decode_records(const config::Config& file, const std::vector<std::string>& p
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
   boost::json::array all;
   std::size_t index = 0;
+  int exit_code = exit_done;
   try {
     for (Decoder decoder(file); index < places.size(); ++index) {
       auto description = decoder.describe(records[index].first, records[index].second);
@@ -138,10 +139,10 @@ int decode_records(const config::Config& file, const std::vector<std::string>& p
     }
   } catch (const std::runtime_error& error) {
     complain(places[index] + ": " + error.what());
-    return exit_failed;
+    exit_code = exit_failed;
   }
   if (format == Format::json) print(boost::json::serialize(all));
-  return exit_done;
+  return exit_code;
 }
 
 }  // namespace proxy

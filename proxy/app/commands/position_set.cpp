@@ -26,9 +26,9 @@ std::string cost_text(const PositionChange& change) {
 std::string changes_text(const PositionPlan& plan) {
   std::string text;
   for (const auto& change : plan.changes)
-    text += fmt::format("{}: from {} to offset {}, which {}\n", to_string(change.partition),
+    text += fmt::format("{}: from {} to offset {}, which {} in topic {}\n", to_string(change.partition),
                         change.before ? fmt::format("offset {}", *change.before) : "no position", change.after,
-                        cost_text(change));
+                        cost_text(change), change.destination);
   return text;
 }
 
@@ -37,6 +37,7 @@ boost::json::object plan_json(const PositionPlan& plan, bool is_committed) {
   for (const auto& change : plan.changes)
     partitions.push_back({{"topic", change.partition.topic},
                           {"partition", change.partition.partition},
+                          {"destination_topic", change.destination},
                           {"before", or_null(change.before)},
                           {"after", change.after},
                           {"repeated", change.repeated},

@@ -37,7 +37,8 @@ std::optional<std::vector<ProducerId>> parse_pids(const std::vector<std::string>
   for (const auto& text : texts) {
     const auto pid = parse_pid(text);
     if (!pid) {
-      complain(fmt::format("'{}' is no producer id: write 64 bits, decimal or in hexadecimal behind 0x", text));
+      complain(fmt::format("'{}' is no producer id: write 64 bits, decimal or in hexadecimal behind 0x{}", text,
+                           text.contains('@') ? ". To name a record, use `mirrorpid decode --config FILE`" : ""));
       return std::nullopt;
     }
     pids.push_back(*pid);

@@ -63,7 +63,8 @@ std::vector<Job> jobs_of_file(const cli::Arguments& arguments, const config::Con
     for (const auto& merge : named_jobs(arguments, file.merges, "merge"))
       add(merge, [&](const auto& own) { return merge_of_file(own, file, merge); });
   if (!unselected.empty())
-    throw UsageError(fmt::format("no {} selects {}: see their `topics` and `exclude`",
+    throw UsageError(fmt::format("no {}{} selects {}: see their `topics` and `exclude`",
+                                 arguments.has("--merge") || arguments.has("--mirror") ? "named " : "",
                                  is_only_merges ? "merge" : "mirror or merge", fmt::join(unselected, ", ")));
   return jobs;
 }

@@ -38,7 +38,7 @@ void plan_change(const inspect::SurveyedPartition& partition, const WantedPositi
   const bool is_unclean = partition.details() != nullptr && !partition.details()->is_clean && after != before;
   const auto written_to = is_unclean ? partition.end : next;
   plan.changes.push_back({partition.from, before, after, before ? std::max<std::int64_t>(written_to - resumed, 0) : 0,
-                          std::max<std::int64_t>(resumed - next, 0)});
+                          std::max<std::int64_t>(resumed - next, 0), partition.to.topic});
 }
 
 }  // namespace

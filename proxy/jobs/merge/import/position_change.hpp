@@ -20,6 +20,7 @@ struct PositionChange {
   std::int64_t after = 0;
   // In offsets, which can be more than the records.
   std::int64_t repeated = 0, skipped = 0;
+  std::string destination = {};  // the topic that gets those records
 };
 
 struct PositionPlan {

@@ -203,6 +203,19 @@ std::optional<Finding> unmatched_topics(const Selection& selection) {
   return Finding{&merge_found::unmatched, Severity::problem, {}, selection.unmatched_message()};
 }
 
+std::optional<Finding> unmatched_pauses(const MergeClusters& clusters) {
+  auto patterns = clusters.config.paused;
+  for (const auto& entry : clusters.source.metadata().topics)
+    if (entry.second.partitions() > 0)
+      std::erase_if(patterns, [&](const std::string& pattern) { return matches({pattern}, entry.first); });
+  if (patterns.empty()) return std::nullopt;
+  return Finding{&merge_found::paused,
+                 Severity::warning,
+                 {},
+                 fmt::format("`paused` has {}, which matches no topic of the source", fmt::join(patterns, ", ")),
+                 "Use the topic's name at the source"};
+}
+
 std::string source_id_remedy(const MergeClusters& clusters) {
   return fmt::format("Give this source an id of its own with {}, such as its site's name{}",
                      clusters.setting("source_id"),

@@ -71,6 +71,7 @@ Finding unrepaired_truncation(const MergeRoute& route);
 // Without a reason, it is for a command that sees only the commits.
 Finding stall(const std::string& reason = {});
 std::optional<Finding> unmatched_topics(const Selection& selection);
+std::optional<Finding> unmatched_pauses(const MergeClusters& clusters);
 // What to do about two sources with one id.
 std::string source_id_remedy(const MergeClusters& clusters);
 

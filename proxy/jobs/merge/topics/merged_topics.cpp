@@ -106,6 +106,7 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
   };
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
     note(selection.unmatched_message());
+  if (const auto unmatched = unmatched_pauses(clusters_); unmatched && !selection_) note(unmatched->text());
   for (const auto& name : selection.left_out)
     if (!selection_ || std::ranges::count(selection_->left_out, name) == 0)
       note(fmt::format("topic {} is left out: {}", name, left_out_reason));

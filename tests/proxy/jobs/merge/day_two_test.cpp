@@ -100,6 +100,8 @@ TEST_CASE_METHOD(Operated, "a paused topic keeps its lag, and fails before its r
   const auto answer = ask(*this, Question::status, {forth});
   CHECK_THAT(answer.output, mentions("paused") && mentions("49 min") && mentions("No problems"));
 
+  CHECK_THAT(ask(*this, Question::verify, {forth}).output, mentions("Take it out of the merge's `paused`"));
+
   run_for(21min);
   CHECK((problem_metric(*this) == 1 && !merge_status().is_ok()));
   a.delete_records(orders, 15);
@@ -111,6 +113,13 @@ TEST_CASE_METHOD(Operated, "a paused topic keeps its lag, and fails before its r
   options().paused.clear();
   start_merge();
   CHECK(run_until([&] { return b.log_end(orders) == 25; }));
+}
+
+TEST_CASE_METHOD(Operated, "a pattern in `paused` that matches no topic is reported") {
+  options().paused = {"oders"};
+  start_merge();
+  run_for(30s);
+  CHECK_THAT(ask(*this, Question::status, {forth}).output, mentions("oders, which matches no topic"));
 }
 
 TEST_CASE_METHOD(Operated, "a position is set or confirmed, with what that repeats or skips") {

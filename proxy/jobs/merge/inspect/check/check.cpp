@@ -133,6 +133,7 @@ Async<> check_merged_topics(MergeClusters& clusters, MergeReport& report) {
   // A pattern that matches no topic is only a warning, because a running merge waits for topics to be created.
   if (!report.selection.unmatched.empty())
     report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
+  if (auto unmatched = unmatched_pauses(clusters)) report.findings.add(std::move(*unmatched));
   // check_merge_acls() names a missing ACL with one command for all topics.
   for (auto& finding : topics.findings())
     if (!finding.is(merge_found::not_permitted)) report.findings.add(std::move(finding));

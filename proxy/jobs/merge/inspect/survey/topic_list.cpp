@@ -41,6 +41,7 @@ Async<> complete_list(MergeClusters& clusters, UnlistedTopics& unlisted, Selecti
   });
   std::ranges::copy(unlisted.findings(), std::back_inserter(findings));
   if (auto unmatched = unmatched_topics(selection)) findings.push_back(std::move(*unmatched));
+  if (auto unmatched = unmatched_pauses(clusters)) findings.push_back(std::move(*unmatched));
   list.findings = Findings(std::move(findings));
 }
 

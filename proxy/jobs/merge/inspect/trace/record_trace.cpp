@@ -57,7 +57,8 @@ Async<StoredRecord> RecordTracer::trace(TopicPartition partition, std::int64_t o
   if (destination_.metadata().brokers.empty()) co_await destination_.refresh_metadata();
   const auto topic = destination_.metadata().topic(partition.topic);
   if (partition.partition >= topic.partitions())
-    throw FatalError("the destination has no such partition, or it may not be described");
+    throw FatalError(
+        "the destination has no such partition, or it may not be described. Name the record as the destination has it");
   const auto log = co_await log_range(destination_, partition);
   if (!log.contains(offset))
     throw FatalError(fmt::format("the partition has committed records from offset {} to before {}", log.from, log.to));

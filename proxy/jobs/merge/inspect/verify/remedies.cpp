@@ -32,7 +32,7 @@ std::string cost_of(const Proposal& proposal, const SurveyedPartition& partition
 std::string position_remedy(const MergeRoute& route, const SurveyedPartition& partition, const CopyEvidence& evidence,
                             PartitionVerdict& verdict) {
   if (partition.position() && partition.is_being_merged)
-    return "Stop the merge, and repeat this command to get the right one";
+    return "Stop the merge, and repeat this command to get the right position";
   const auto proposal = propose_position(partition, verdict, evidence);
   if (proposal.basis == Proposal::Basis::open_transaction)
     return "Another tool may have copied a transaction that is still open at the source. Repeat this command when it "
