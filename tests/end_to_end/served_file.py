@@ -34,13 +34,13 @@ class ServedFile:
         self._case.addCleanup(process.kill)
         return process
 
-    def attempt(self, *words):
-        command = [mirrorpid.program(), *map(str, words), "--config", self.path]
+    def attempt(self, *words, program=None):
+        command = [program or mirrorpid.program(), *map(str, words), "--config", self.path]
         return subprocess.run(command, input="", capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
-    def run(self, *words, exit_code=0):
+    def run(self, *words, exit_code=0, program=None):
         """Returns the standard output."""
-        done = self.attempt(*words)
+        done = self.attempt(*words, program=program)
         self._case.assertEqual(done.returncode, exit_code, f"{words}\n{done.stdout}\n{done.stderr}")
         return done.stdout
 

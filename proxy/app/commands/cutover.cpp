@@ -38,8 +38,8 @@ struct CutoverClients {
 
 // A failover can only go to the cluster that responds. Otherwise nobody means to move topics both ways at once.
 void follow_direction(CutoverCommand& command, bool is_failover, cutover::Report& report) {
-  const auto directions = find_directions(command, is_failover ? Promoted::goes_back : Promoted::goes_forward);
-  if (directions.back.empty()) return;
+  const auto directions = find_directions(command);
+  if (directions.back.empty() || (is_failover && !directions.has_source && !directions.forward.empty())) return;
   if (directions.forward.empty() || (is_failover && !directions.has_destination)) return aim_back(command, directions);
   report.refuse(assessment::kinds::original, {},
                 fmt::format("the topics go in both directions: {} to {}, and {} to {}", list_of(directions.forward),

@@ -17,13 +17,13 @@ void leave_out(const std::set<std::string>& topics, config::Mirror& mirror) {
 
 }  // namespace
 
-Directions find_directions(const MirrorCommand& command, Promoted promoted) {
+Directions find_directions(const MirrorCommand& command) {
   if (!is_reversible(command.mirror)) return {};
   try {
     EventLoop loop;
     kafka::WireClient source(loop, command.mirror.source, "source"),
         destination(loop, command.destination, "destination");
-    return loop.run(find_directions(command.mirror, command.destination, source, destination, promoted));
+    return loop.run(find_directions(command.mirror, command.destination, source, destination));
   } catch (const kafka::Error& error) {
     log::debug(error.what());  // the command meets it again
     return {};
@@ -42,7 +42,7 @@ void aim_back(MirrorCommand& command, const Directions& directions) {
 }
 
 std::vector<MirrorCommand> in_each_direction(const MirrorCommand& command) {
-  const auto directions = find_directions(command, Promoted::goes_forward);
+  const auto directions = find_directions(command);
   std::vector<MirrorCommand> commands;
   if (directions.back.empty() || !directions.forward.empty())
     leave_out(directions.back, commands.emplace_back(command).mirror);

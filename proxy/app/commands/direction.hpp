@@ -8,7 +8,7 @@
 namespace proxy {
 
 // Nothing goes back unless the command is about a file's mirror.
-Directions find_directions(const MirrorCommand& command, Promoted promoted);
+Directions find_directions(const MirrorCommand& command);
 
 void turn_around(MirrorCommand& command);
 // Leaves out the topics of the other direction.

@@ -39,6 +39,7 @@ class WireConnections final : public verdict::Connections {
 template <typename Command>
 std::unique_ptr<verdict::Connections> connections_of(Command& command, config::Copy& copy) {
   if (const auto loaded = load_client_files(command, copy); !loaded) throw std::invalid_argument(loaded.error().reason);
+  command.is_served = copy.is_from_file() && !copy.is_of_switch() && !processes_serving(copy.place.file).empty();
   return std::make_unique<WireConnections>(command);
 }
 
@@ -52,10 +53,7 @@ std::vector<verdict::Job> WireEnvironment::resolve(const verdict::Job& job) {
 }
 
 std::unique_ptr<verdict::Connections> WireEnvironment::connect(verdict::Job& job) {
-  if (auto* command = std::get_if<MergeCommand>(&job)) {
-    command->is_served = command->merge.is_from_file() && !processes_serving(command->merge.place.file).empty();
-    return connections_of(*command, command->merge);
-  }
+  if (auto* command = std::get_if<MergeCommand>(&job)) return connections_of(*command, command->merge);
   auto& command = std::get<MirrorCommand>(job);
   command = from_active_cluster(command);
   return connections_of(command, command.mirror);

@@ -44,13 +44,13 @@ struct CopyCommand {
   bool is_once = false;                                   // ends when all is copied
   bool is_dry_run = false;                                // tells what would be done, and does nothing
   bool has_trial = false;                                 // a dry run that also tries the destination
+  bool is_served = false;                                 // `serve` runs with its file on this machine
   log::Level log_level = log::Level::info;
   Format format = Format::text;
 };
 
 struct MergeCommand : CopyCommand {
   config::Merge merge;
-  bool is_served = false;  // `serve` runs with its file on this machine
 };
 // Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
 // The summary of `--once` suggests `verify_command`.

@@ -1,5 +1,6 @@
 """One file and one running service serve both directions of a mirror."""
 
+import base64
 import itertools
 import re
 import threading
@@ -65,17 +66,21 @@ class OneFile(unittest.TestCase):
         self.wait_until_ready(lost, standby)
         lost.kill(1)
         acknowledged = traffic.stop()
+        copied_before = standby.values("orders")
+        self.assertLessEqual(set(acknowledged[:20]), set(copied_before))
         report = self.file.report("failover", "--yes")
         self.assertEqual(report["destination"], standby.bootstrap[0])
         self.file.run("failover", "--yes")
-        copied = set(standby.values("orders"))
+        copied = standby.values("orders")
+        self.assertEqual(copied[: len(copied_before)], copied_before)
         missing = [value for value in acknowledged if value not in copied]
         self.assertEqual(missing, acknowledged[len(acknowledged) - len(missing) :])
-        self.assertLess(len(missing), 50)
         self.kept += acknowledged[: len(acknowledged) - len(missing)]
         lost.start(1)
         saved = self.file.directory / f"{lost.cluster_id}.jsonl"
         self.file.wait_for("reverse", "--save-diverged", str(saved), "--recopy", "--yes")
+        for value in missing:
+            self.assertIn(base64.b64encode(value).decode(), saved.read_text())
 
     def test_over_back_and_over_again_under_traffic(self):
         self.start("orders")
@@ -83,6 +88,7 @@ class OneFile(unittest.TestCase):
         self.fail_over(self.a, self.b)
 
         self.file.wait_for("check", "--connect")
+        self.file.reload()
         self.b.create_topic("created-later")
         self.b.write("created-later", b"new")
         admin.commit(self.b, "billing", "orders", {0: 7})
@@ -118,6 +124,41 @@ class OneFile(unittest.TestCase):
         self.assertEqual((self.b.values("clicks"), self.a.values("orders")), ([b"forth"], [b"back"]))
         self.assertIn("go in both directions", self.file.run("promote", "--yes", exit_code=3))
         self.assertEqual(self.file.report("promote", "orders", "--yes")["destination"], self.a.bootstrap[0])
+        self.file.run("promote", "clicks", "--yes")
+        self.assertIn("Name the topics of one direction", self.file.run("reverse", "--yes", exit_code=3))
+
+    def test_a_lost_standby_does_not_turn_the_direction(self):
+        self.start("orders")
+        for live, standby in ((self.b, self.a), (self.a, self.b)):
+            self.wait_until_ready(standby, live)
+            self.file.run("promote", "--yes")
+            self.file.run("reverse", "--yes")
+            self.service.kill()
+            standby.kill(1)
+            self.service = self.file.serve()
+            direction = f"The source is {live.bootstrap[0]}, and the destination is {standby.bootstrap[0]}."
+            self.assertIn(direction, self.file.run("status", exit_code=1))
+            self.file.run("failover", "--yes", exit_code=1)
+            wait_until(lambda: any(one["problem"] for one in self.file.status().get("mirrors", [])), TIMEOUT, "alarm")
+            live.write("orders", b"while the standby was down")
+            standby.start(1)
+        self.wait_until_ready(self.a, self.b)
+        self.assertEqual(len(self.b.values("orders")), 2)
+
+    def test_a_reversed_mirror_leaves_a_merged_topic_at_the_hub(self):
+        self.start("orders")
+        self.wait_until_ready(self.a, self.b)
+        self.file.run("promote", "--yes")
+        self.file.run("reverse", "--yes")
+        self.b.write("orders", b"1")
+        merge = {"name": "hub", "source": self.b.settings(), "topics": ["orders"], "into": "all-orders"}
+        hub = ServedFile(self, {"destination": self.b.settings(), "merges": [merge]})
+        hub.serve()
+        wait_until(lambda: "all-orders: left out" in self.service.log(), TIMEOUT, "the mirror to meet the topic")
+        self.wait_until_ready(self.b, self.a)
+        self.file.run("verify")
+        self.assertNotIn("all-orders", self.file.run("promote", "--yes"))
+        self.assertNotIn("all-orders", self.a.topics())
 
 
 if __name__ == "__main__":

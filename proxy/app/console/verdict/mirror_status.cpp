@@ -139,7 +139,8 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
 
 Async<> report_status(const MirrorCommand& command, Connections& clusters, const Printer& print, JobReport& report) {
   const assessment::Probe probe = [&](const config::HostPort& server) { return clusters.probe(server); };
-  const assessment::Request request{.config = command.mirror, .purpose = assessment::Purpose::status};
+  const assessment::Request request{
+      .config = command.mirror, .purpose = assessment::Purpose::status, .is_served = command.is_served};
   const auto result = co_await assessment::survey(request, clusters.source(), clusters.destination(), probe);
   auto findings = assess(result);
   const Verdict verdict(findings);

@@ -33,8 +33,17 @@ CopySteps walk_steps(const CopySteps& steps, const mapping::TopicId& start, Step
 
 }  // namespace
 
-CopySteps steps_into(const mapping::TopicId& topic, const std::map<std::string, std::string>& merges,
-                     const TopicRecord* record) {
+bool is_merged(const MergePositions& merges, const std::string& name, const mapping::TopicId& id) {
+  const auto destination_of = [](const boost::json::value& json) {
+    return topic_id_field(json, "destination_topic_id");
+  };
+  const auto prefix = name + ":";
+  for (auto at = merges.lower_bound(prefix); at != merges.end() && at->first.starts_with(prefix); ++at)
+    if (parse_object(at->second, destination_of, INT64_MAX) == id) return true;
+  return false;
+}
+
+CopySteps steps_into(const mapping::TopicId& topic, const MergePositions& merges, const TopicRecord* record) {
   CopySteps steps;
   if (record != nullptr && !record->is_promoted()) {
     steps = record->source_steps;

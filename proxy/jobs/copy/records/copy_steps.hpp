@@ -21,9 +21,13 @@ struct CopyStep {
 };
 using CopySteps = std::set<CopyStep>;
 
-// The steps that lead to a topic. `merges` are the values of its cluster's __mirrorpid_merges. `record` may be null.
-CopySteps steps_into(const mapping::TopicId& topic, const std::map<std::string, std::string>& merges,
-                     const TopicRecord* record);
+using MergePositions = std::map<std::string, std::string>;  // the values of a cluster's __mirrorpid_merges
+
+// Whether a merge has stored a position for this destination topic.
+bool is_merged(const MergePositions& merges, const std::string& name, const mapping::TopicId& id);
+
+// The steps that lead to a topic. `record` may be null.
+CopySteps steps_into(const mapping::TopicId& topic, const MergePositions& merges, const TopicRecord* record);
 // Those that lead to `last.from` without entering `last.to`, nearest first up to a limit. A step that was passed all
 // the way round a ring could never be removed.
 CopySteps steps_before(const CopyStep& last, const CopySteps& steps);

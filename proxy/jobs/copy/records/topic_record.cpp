@@ -85,6 +85,7 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "ancestors") record.ancestors = read_upstream(value);
     if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
     if (key == "released") record.is_released = value.as_bool();
+    if (key == "reversed") record.is_reversed = value.as_bool();
     if (key == "mirror") record.mirror = read_options(value);
     if (key == "owner") record.owner = value.as_string();
     if (key == "unfenced") record.unfenced = read_unfenced(value);
@@ -185,6 +186,7 @@ std::string serialize(const TopicRecord& record) {
   if (!record.ancestors.empty()) json["ancestors"] = to_json(record.ancestors);
   if (record.is_end_unconfirmed) json["end_unconfirmed"] = true;
   if (record.is_released) json["released"] = true;
+  if (record.is_reversed) json["reversed"] = true;
   if (record.replicas) json["replicas"] = to_json(*record.replicas);
   if (!record.upstream.empty()) json["upstream"] = to_json(record.upstream);
   if (!record.owner.empty()) json["owner"] = record.owner;

@@ -107,6 +107,7 @@ struct TopicRecord {
   std::vector<Upstream> ancestors = {};   // what the source descends from through a promotion
   bool is_end_unconfirmed = false;        // no mirror has compared the logs since a backfill
   bool is_released = false;               // promoted by `release`, so the source is still the live topic
+  bool is_reversed = false;               // promoted, and `reverse` has made the former source its copy
   bool existed_before = false;            // no mirror has created the topic, so it may have consumers that nobody sees
   bool may_lack_tombstones = false;       // until `verify` passes
   std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed

@@ -71,6 +71,7 @@ TopicRecord in_state(TopicRecord record, TopicRecord::State state) {
   if (record.state == replicating && state == mirroring) record.is_end_unconfirmed = true;
   record.state = state;
   if (!row_of(state).has_owner) record.owner.clear();
+  if (state != promoted) record.is_reversed = false;
   if (state == mirroring) {
     record.unfenced.reset();
     record.replicas.reset();

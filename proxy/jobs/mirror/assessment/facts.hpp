@@ -21,9 +21,10 @@ namespace proxy::assessment {
 struct Request {
   config::Mirror config;
   Purpose purpose;
-  bool prepares = true;   // promote: the reversible half is still to be done
-  bool fences = true;     // promote
-  bool recopies = false;  // reverse
+  bool prepares = true;    // promote: the reversible half is still to be done
+  bool fences = true;      // promote
+  bool recopies = false;   // reverse
+  bool is_served = false;  // status: `serve` runs with the mirror's file on this machine
 };
 
 // A check that reached no result.

@@ -176,7 +176,7 @@ void assess_list_age(const Facts& facts, Collector& findings) {
 }
 
 bool may_settle(const Facts& facts, const Findings& findings) {
-  if (facts.instances.value_or(0) == 0) return false;
+  if (facts.instances.value_or(0) == 0 && !(facts.request.is_served && facts.has_source())) return false;
   const bool syncs_acls = facts.read_accesses.destination.acls &&
                           std::ranges::any_of(facts.topics, [](const TopicFacts& topic) { return topic.options.acls; });
   const auto is_passing = [&](const Finding& problem) {

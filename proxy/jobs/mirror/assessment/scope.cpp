@@ -15,7 +15,10 @@ class Scope {
   void select() {
     if (facts_.has_source()) facts_.selection = select_topics(config_, listings_.source, listings_.destination);
     std::map<std::string, SelectedTopic> all;
-    for (auto& topic : std::exchange(facts_.selection.topics, {})) all.emplace(topic.name, std::move(topic));
+    for (auto& topic : std::exchange(facts_.selection.topics, {}))
+      if (!belongs_to_others(config_, topic, facts_.destination.id,
+                             record_about(listings_.source_records, topic.name, topic.id), listings_.source_merges))
+        all.emplace(topic.name, std::move(topic));
     const auto recorded = select_recorded(config_, listings_.records, listings_.destination);
     std::vector<TopicRecord> copies;
     for (const auto& topic : recorded)

@@ -28,7 +28,8 @@ Standing standing_of(const Facts& facts, const TopicFacts& topic) {
   if (record && record->is_promoted() && is_superseded(*record, back)) return promoted_back;
   if (is_fenced(topic.destination.config)) return former_source;
   if (!record) return unrecorded;
-  if (record->is_promoted()) return is_copied_back ? copied_back : promoted;
+  if (record->is_promoted())
+    return is_copied_back || (record->is_reversed && !facts.has_source()) ? copied_back : promoted;
   if (!facts.has_source()) return copy;
   if (record->source_cluster_id != facts.source.id || record->source_topic != topic.topic.name) return foreign_copy;
   return topic.source.exists() ? copy : orphan;
@@ -53,14 +54,6 @@ std::string state_name(const Facts& facts, const TopicFacts& topic) {
   };
   if (record->state == State::mirroring && std::ranges::any_of(topic.partitions, is_blocked)) return "blocked";
   return record->is_released && record->state == State::promoted ? "released" : std::string(to_string(record->state));
-}
-
-bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
-  const auto is_recorded = [&](const config::HostPort& server) {
-    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
-  };
-  return (config.is_from_file() && record.mirror.name == config.name) ||
-         std::ranges::any_of(config.source.bootstrap_servers, is_recorded);
 }
 
 std::set<std::string> source_clusters(const config::Mirror& config, const std::string& source_id,

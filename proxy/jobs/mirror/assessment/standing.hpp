@@ -35,9 +35,6 @@ std::string state_name(const Facts& facts, const TopicFacts& topic);
 std::set<std::string> source_clusters(const config::Mirror& config, const std::string& source_id,
                                       const std::vector<TopicRecord>& copies);
 
-// Whether the record names the mirror, or one of its source's addresses.
-bool is_recorded_by(const config::Mirror& config, const TopicRecord& record);
-
 std::vector<std::int32_t> unavailable_partitions(const Facts& facts, const TopicSide& destination);
 
 // ---- `reverse`. Its source is the promoted cluster

@@ -12,6 +12,7 @@ struct SurveyPass {
   Purpose purpose = facts.request.purpose;
   LogMeter meter{source, destination};
   StoredRecords source_records = {}, records = {};
+  MergePositions source_merges = {};
   bool has_groups = true;                                                // the source
   std::map<std::string, std::optional<std::size_t>> member_counts = {};  // by group
   std::set<const TopicFacts*> described = {};

@@ -101,8 +101,7 @@ class Reversal final : public Operation {
     auto connecting = destination_.connect(kafka::Use::write);
     co_await source_.connect(kafka::Use::read);
     co_await connecting;
-    TopicRecords promotions(source_);
-    co_await read_records(promotions);
+    co_await read_records(promotions_);
     clusters_.emplace(context_.config, source_, destination_, [] { return std::nullopt; }, run_.id);
     co_await step("preflight", "comparing the logs with their cutover offsets", &Reversal::survey);
     describe_plan();
@@ -138,6 +137,7 @@ class Reversal final : public Operation {
     run_.restart_timeout();
     if (options_.recopies && with(Action::recopy).size() + with(Action::remove).size() > 0)
       co_await step("recreate", "deleting and recreating the diverged topics", &Reversal::recreate_all);
+    if (!unrecorded_topics().empty()) co_await step("record", "recording the direction", &Reversal::record_direction);
     if (!with(Action::fill).empty()) co_await fill();
     advise();
   }
@@ -250,6 +250,8 @@ class Reversal final : public Operation {
     if (const auto count = with(Action::fill).size(); count > 0)
       report_.plan.push_back("copy " + count_of(count, "missing or incomplete topic") + " to " +
                              context_.destination_address());
+    if (report_.plan.empty() && context_.config.is_from_file() && !unrecorded_topics().empty())
+      report_.plan.push_back("record the direction of " + count_of(unrecorded_topics().size(), "topic"));
     if (const auto added = added_topics(); !added.empty() && !report_.plan.empty())
       report_.plan.push_back("let the mirror also copy the topics that only this source has: " + list_of(added));
     if (options_.recopies && diverged > 0 && options_.diverged_file.empty())
@@ -285,6 +287,29 @@ class Reversal final : public Operation {
     co_await claim_->take(changes_);
     const auto all = targets(claimed_logs());
     co_await fence_.ownership().claim(all);
+  }
+
+  // ---- The direction, which each cluster must show while the other is down. A switch has it in its journal.
+
+  std::vector<std::string> unrecorded_topics() const {
+    std::vector<std::string> names;
+    if (context_.config.is_of_switch() || report_.is_refused()) return names;
+    for (const auto& topic : facts_->topics) {
+      const auto action = actions_.at(topic.topic.name);
+      if (is_live_after_move(topic.source.record) && !topic.source.record->is_reversed &&
+          (action == Action::none || action == Action::fill))
+        names.push_back(topic.topic.name);
+    }
+    return names;
+  }
+
+  Async<> record_direction() {
+    std::vector<Async<bool>> pending;
+    for (const auto& name : unrecorded_topics()) pending.push_back(set_reversed(promotions_, name));
+    const auto are_stored = co_await gather(std::move(pending));
+    // Only the commands of a file follow the direction.
+    if (std::ranges::count(are_stored, false) > 0 && context_.config.is_from_file())
+      throw FatalError("cannot record the direction at the promoted cluster: " + promotions_.refusal());
   }
 
   // ---- Topics that end at the cutover
@@ -454,6 +479,7 @@ class Reversal final : public Operation {
   Report& report_;
   kafka::Client& source_;
   kafka::Client& destination_;
+  TopicRecords promotions_{source_};
   Fence fence_;
   std::optional<assessment::Facts> facts_;
   std::map<std::string, Action> actions_;  // what remains to be done, by topic

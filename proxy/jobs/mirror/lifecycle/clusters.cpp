@@ -8,6 +8,8 @@
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/checkpoint.hpp"
 #include "proxy/jobs/mirror/lifecycle/direction.hpp"
+#include "proxy/jobs/mirror/lifecycle/lineage.hpp"
+#include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 
 namespace proxy {
 namespace {
@@ -69,12 +71,6 @@ void write_log(log::Level level, std::string_view message, log::Fields fields) {
     log::milestone(message, fields);
   else
     log::write(level, message, fields);
-}
-
-Async<> read_merges(kafka::Client& cluster, InternalTopic::Table& table) {
-  const auto permissions = co_await cluster.topic_permissions(positions_topic_name);
-  InternalTopic topic(cluster, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
-  if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(table);
 }
 
 }  // namespace
@@ -153,24 +149,39 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
 }
 
 Async<bool> MirrorClusters::has_reversed_topics() {
+  const auto is_current = [this](const kafka::Client& cluster, const auto& entry) {
+    const auto& [name, record] = entry;
+    return record && record->destination_topic_id == cluster.metadata().topic(name).id &&
+           matches(config.topics, name) && !matches(config.exclude, name, true);
+  };
+  const auto lacks_copy = [&](const auto& entry) {
+    return has_reversed_copy(entry.second, config) && entry.second->source_cluster_id == source.metadata().cluster_id &&
+           source.metadata().topic(entry.first).partitions() == 0 && is_current(destination, entry);
+  };
+  if (std::ranges::any_of(records.all(), lacks_copy)) co_return true;
   if (source.metadata().topic(records_topic_name).partitions() == 0) co_return false;
   co_await source_records_.refresh();
-  co_return std::ranges::any_of(source_records_.all(), [this](const auto& entry) {
-    const auto& [name, record] = entry;
-    return record && record->is_copied() && record->destination_topic_id == source.metadata().topic(name).id &&
-           is_reversed_from(*record, config, destination.metadata().cluster_id) && matches(config.topics, name) &&
-           !matches(config.exclude, name, true);
+  co_return std::ranges::any_of(source_records_.all(), [&](const auto& entry) {
+    return is_current(source, entry) && entry.second->is_copied() &&
+           is_reversed_from(*entry.second, config, destination.metadata().cluster_id);
   });
 }
 
-// Only a merge from the copy needs these, so they never keep a mirror from copying.
-Async<kafka::Nothing> MirrorClusters::read_source_merges() {
+Async<bool> MirrorClusters::is_of_others(SelectedTopic topic, std::optional<TopicRecord> record) {
+  if (!config.is_reversed || topic.destination_partitions > 0) co_return false;
+  const bool is_read = co_await refresh_source_merges_();
+  if (!is_read) throw RetriableError("cannot read which of the source's topics are merged");
+  co_return belongs_to_others(config, topic, destination.metadata().cluster_id, record, source_merges_.values);
+}
+
+// A failure must not keep a mirror from copying the topics that it has begun.
+Async<bool> MirrorClusters::read_source_merges() {
   try {
-    co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, source_merges_));
+    co_return co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, source_merges_));
   } catch (const std::runtime_error& error) {
     log::debug("the merges into the source are not known", {{"reason", error.what()}});
   }
-  co_return kafka::Nothing();
+  co_return false;
 }
 
 CopySteps MirrorClusters::source_steps(const SelectedTopic& topic) const {

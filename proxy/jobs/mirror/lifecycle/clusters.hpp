@@ -43,6 +43,8 @@ class MirrorClusters {
                                                   kafka::Freshness freshness = kafka::Freshness::cached);
   // Whether the source has a copy that the reversed mirror has to write; see direction.hpp.
   Async<bool> has_reversed_topics();
+  // See belongs_to_others(). `record` is the source topic's.
+  Async<bool> is_of_others(SelectedTopic topic, std::optional<TopicRecord> record);
   // The mirrors and merges that lead to a source topic, as source_record() has last read them.
   CopySteps source_steps(const SelectedTopic& topic) const;
   // In bytes. Limits the reads that are not replication.
@@ -65,12 +67,12 @@ class MirrorClusters {
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();
-  Async<kafka::Nothing> read_source_merges();
+  Async<bool> read_source_merges();
   Async<> note_missed_tombstones(std::string copy);
 
   TopicRecords source_records_;
   InternalTopic::Table source_merges_;
-  Coalesced<kafka::Nothing> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
+  Coalesced<bool> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
   Semaphore comparisons_;
   GatewayCheck gateways_{destination};
   ReplicationContext context_;

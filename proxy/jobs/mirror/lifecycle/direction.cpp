@@ -1,6 +1,7 @@
 #include "proxy/jobs/mirror/lifecycle/direction.hpp"
 
 #include "proxy/base/log.hpp"
+#include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 
 namespace proxy {
@@ -9,12 +10,6 @@ namespace {
 // No name in a file can have a colon.
 std::string reversed_name(const config::Mirror& mirror) {
   return mirror.name + ":reversed";
-}
-
-bool names_cluster(const TopicRecord& record, const config::Cluster& cluster) {
-  return std::ranges::any_of(cluster.bootstrap_servers, [&](const config::HostPort& server) {
-    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
-  });
 }
 
 std::optional<TopicRecord> record_in(const std::optional<ClusterRecords>& cluster, const std::string& topic) {
@@ -58,36 +53,58 @@ bool is_reversed_from(const TopicRecord& record, const config::Mirror& mirror, c
          (record.generation > 0 || record.mirror.name == reversed_name(mirror));
 }
 
+bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror) {
+  return at_destination && at_destination->is_reversed && is_recorded_by(mirror, *at_destination);
+}
+
 Directions directions_of(const config::Mirror& mirror, const config::Cluster& destination,
                          const std::optional<ClusterRecords>& at_source,
-                         const std::optional<ClusterRecords>& at_destination, Promoted promoted) {
-  Directions directions{.has_destination = at_destination.has_value()};
-  if (!at_source) return directions;
+                         const std::optional<ClusterRecords>& at_destination) {
+  const auto back = reversed(mirror, destination);
   const auto goes_back = [&](const TopicRecord& record, const std::optional<TopicRecord>& other) {
     if (at_destination)
       return is_reversed_from(record, mirror, at_destination->metadata.cluster_id) &&
              (!record.is_promoted() || (!is_superseded(record, other) && !(other && !other->is_promoted())));
-    return (names_cluster(record, destination) || record.mirror.name == reversed_name(mirror)) &&
-           is_reversed_from(record, mirror, record.source_cluster_id) &&
-           (record.state != TopicRecord::State::promoted || promoted == Promoted::goes_back);
+    return is_recorded_by(back, record) && is_reversed_from(record, mirror, record.source_cluster_id) &&
+           !record.is_reversed;
   };
-  for (const auto& topic : select_topics(mirror, "", at_source->metadata, {}).topics) {
-    const auto record = record_in(at_source, topic.name);
-    const bool is_back = record && goes_back(*record, record_in(at_destination, topic.name));
-    (is_back ? directions.back : directions.forward).insert(topic.name);
+  const auto awaits_reversal = [](const std::optional<TopicRecord>& record) {
+    return is_live_after_move(record) && record->state == TopicRecord::State::promoted;
+  };
+  Directions copied{.has_source = at_source.has_value(), .has_destination = at_destination.has_value()}, promoted;
+  for (const auto& topic : at_source ? select_topics(mirror, "", at_source->metadata, {}).topics : Selection().topics) {
+    const auto record = record_in(at_source, topic.name), other = record_in(at_destination, topic.name);
+    if (record && goes_back(*record, other))
+      (awaits_reversal(record) ? promoted : copied).back.insert(topic.name);
+    else
+      (awaits_reversal(other) ? promoted : copied).forward.insert(topic.name);
   }
-  return directions;
+  for (const auto& topic :
+       at_destination ? select_topics(mirror, "", at_destination->metadata, {}).topics : Selection().topics) {
+    if (at_source && at_source->metadata.topic(topic.name).partitions() > 0) continue;
+    const auto record = record_in(at_destination, topic.name);
+    if (has_reversed_copy(record, mirror) &&
+        (!at_source || record->source_cluster_id == at_source->metadata.cluster_id))
+      copied.back.insert(topic.name);
+    else if (!at_source && record && is_recorded_by(mirror, *record))
+      copied.forward.insert(topic.name);
+  }
+  // A mirror that already copies from the cluster of a promoted topic selects it too, and waits for `reverse`.
+  auto all = copied;
+  (copied.back.empty() ? all.forward : all.back).merge(promoted.forward);
+  (copied.forward.empty() || !at_destination ? all.back : all.forward).merge(promoted.back);
+  return all;
 }
 
 Async<Directions> find_directions(const config::Mirror& mirror, const config::Cluster& destination_config,
-                                  kafka::Client& source, kafka::Client& destination, Promoted promoted) {
+                                  kafka::Client& source, kafka::Client& destination) {
   auto reading = try_to_read(source);
   const auto at_destination = co_await try_to_read(destination);
   const auto is_promoted = [](const auto& entry) { return entry.second && entry.second->is_promoted(); };
   if (at_destination && std::ranges::none_of(at_destination->records, is_promoted))
     co_return Directions{.has_destination = true};
   const auto at_source = co_await reading;
-  co_return directions_of(mirror, destination_config, at_source, at_destination, promoted);
+  co_return directions_of(mirror, destination_config, at_source, at_destination);
 }
 
 }  // namespace proxy

@@ -3,7 +3,7 @@
 #include "proxy/jobs/copy/records/topic_record.hpp"
 #include "proxy/kafka/client/client.hpp"
 
-// A file's mirror serves both directions. `reverse` records at the file's source which topics go back there.
+// A file's mirror serves both directions. `reverse` records a topic's direction at both clusters.
 namespace proxy {
 
 bool is_reversible(const config::Mirror& mirror);
@@ -15,6 +15,9 @@ config::Mirror reversed(config::Mirror mirror, const config::Cluster& destinatio
 // copy of that cluster. Other copies of it belong to a mirror of another file.
 bool is_reversed_from(const TopicRecord& record, const config::Mirror& mirror, const std::string& destination_id);
 
+// The same as the file's destination shows it, for a source that is down or has lost its copy.
+bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror);
+
 // What one cluster of a file's mirror shows.
 struct ClusterRecords {
   kafka::Metadata metadata;
@@ -24,18 +27,15 @@ struct ClusterRecords {
 // The selected topics of each direction, as far as the clusters that respond show them.
 struct Directions {
   std::set<std::string> forward = {}, back = {};
-  bool has_destination = false;  // it responds
+  bool has_source = false, has_destination = false;  // it responds
 };
-
-// If the destination is lost, a topic that is promoted at the source may have gone back long ago, or a moment ago.
-enum class Promoted { goes_forward, goes_back };
 
 Directions directions_of(const config::Mirror& mirror, const config::Cluster& destination,
                          const std::optional<ClusterRecords>& at_source,
-                         const std::optional<ClusterRecords>& at_destination, Promoted promoted);
+                         const std::optional<ClusterRecords>& at_destination);
 
 // Waits up to 5 s for the source, and only if a topic has ever been promoted at the destination, or that is lost.
 Async<Directions> find_directions(const config::Mirror& mirror, const config::Cluster& destination_config,
-                                  kafka::Client& source, kafka::Client& destination, Promoted promoted);
+                                  kafka::Client& source, kafka::Client& destination);
 
 }  // namespace proxy

@@ -54,12 +54,6 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
   if (std::ranges::any_of(mirror.topics, is_name))
     return (target.has_taken_over || source_record->generation > 0) && source_record->is_copied() &&
            topic.destination_partitions > 0 && source_record->source_topic_id == topic.destination_id;
-  // The file has never sent its source what other mirrors bring to its destination.
-  const auto& bringer = source_record->mirror.name;
-  const bool is_another_sites = source_record->is_promoted() && source_record->source_cluster_id != target.cluster_id &&
-                                !bringer.empty() && !mirror.name.starts_with(bringer + ":");
-  if (mirror.is_reversed && (is_a_copy(source_record) || is_another_sites) && topic.destination_partitions == 0)
-    return true;
   const TopicRecord::Upstream copy{target.cluster_id, topic.destination_name};
   const auto lineage = lineage_of(source_record);
   if (topic.destination_partitions == 0)
@@ -79,6 +73,24 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
   const bool is_new_copy = (is_former_source || has_settings_of_copy(target.config)) &&
                            source_record->source_topic_id != topic.destination_id;
   return !is_new_copy && std::ranges::count(ancestors_of(source_record), copy) > 0;
+}
+
+bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
+  const auto is_recorded = [&](const config::HostPort& server) {
+    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
+  };
+  return (config.is_from_file() && record.mirror.name == config.name) ||
+         std::ranges::any_of(config.source.bootstrap_servers, is_recorded);
+}
+
+bool belongs_to_others(const config::Mirror& mirror, const SelectedTopic& topic, const std::string& destination_id,
+                       const std::optional<TopicRecord>& source_record, const MergePositions& source_merges) {
+  if (!mirror.is_reversed || topic.destination_partitions > 0) return false;
+  if (!source_record) return is_merged(source_merges, topic.name, topic.id);
+  if (source_record->source_cluster_id == destination_id) return false;
+  // A new cluster may have taken the place of the file's source.
+  const auto& bringer = source_record->mirror.name;
+  return is_a_copy(source_record) || (!bringer.empty() && !mirror.name.starts_with(bringer + ":"));
 }
 
 bool has_been_copy(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,

@@ -30,6 +30,14 @@ struct MirrorTarget {
 bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record);
 
+// Whether a mirror or merge of another site has brought the topic to the source of a reversed mirror, which leaves it
+// there: the file has never sent it to its own source.
+bool belongs_to_others(const config::Mirror& mirror, const SelectedTopic& topic, const std::string& destination_id,
+                       const std::optional<TopicRecord>& source_record, const MergePositions& source_merges);
+
+// Whether the record names this mirror, or one of its source's bootstrap servers.
+bool is_recorded_by(const config::Mirror& config, const TopicRecord& record);
+
 // Whether the destination topic shows that a mirror has had it. `stored` is the record under its name.
 bool has_been_copy(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
                    const kafka::TopicConfig& config);
@@ -62,7 +70,7 @@ inline constexpr const char* emptied_reason =
     "the topic at the destination has been written to, and never was a copy. Its records have expired, but "
     "applications may still use it";
 inline const char* returning_reason(const config::Mirror& mirror) {
-  return mirror.is_reversed ? "it is a copy, and a reversed mirror sends no copies back"
+  return mirror.is_reversed ? "a mirror or merge has brought it here, and a reversed mirror does not send that on"
                             : "it is a copy of a topic at the destination, and would return there";
 }
 

@@ -1,5 +1,6 @@
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 
+#include "proxy/jobs/mirror/lifecycle/direction.hpp"
 #include "proxy/kafka/client/client.hpp"
 
 namespace proxy {
@@ -8,6 +9,19 @@ Async<StoredRecords> load_records(kafka::Client& client) {
   TopicRecords records(client);
   if (client.metadata().topics.contains(records_topic_name)) co_await records.refresh();
   co_return records.all();
+}
+
+Async<> read_merges(kafka::Client& cluster, InternalTopic::Table& table) {
+  const auto permissions = co_await cluster.topic_permissions(positions_topic_name);
+  InternalTopic topic(cluster, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
+  if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(table);
+}
+
+Async<MergePositions> load_source_merges(const config::Mirror& config, kafka::Client& source) {
+  InternalTopic::Table table;
+  if (config.is_reversed && source.metadata().topics.contains(positions_topic_name))
+    co_await read_merges(source, table);
+  co_return std::move(table.values);
 }
 
 std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const StoredRecords& records,
@@ -38,6 +52,7 @@ Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, 
     const auto record = record_about(records, topic.destination_name, topic.destination_id);
     if (!record && records.at(topic.destination_name)) continue;  // it is about a deleted topic
     if (!record || !record->is_promoted()) co_return std::nullopt;
+    if (is_reversible(config) && has_reversed_copy(record, config)) status.has_reversed_topics = true;
     const bool is_finished = record->state == TopicRecord::State::promoted;
     status.topics.push_back({topic.name, is_finished ? TopicStatus::State::promoted : TopicStatus::State::promoting});
   }

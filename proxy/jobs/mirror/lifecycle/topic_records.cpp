@@ -4,6 +4,22 @@
 #include "proxy/jobs/copy/model/errors.hpp"
 
 namespace proxy {
+namespace {
+
+Async<bool> amend(TopicRecords& records, std::string topic, std::function<void(TopicRecord&)> change) {
+  bool is_allowed = co_await records.refresh();
+  while (is_allowed) {
+    const auto record = records.find(topic);
+    auto changed = record;
+    if (changed) change(*changed);
+    if (changed == record) break;
+    const auto stored = co_await records.replace(topic, record, changed);
+    is_allowed = stored != TopicRecords::Stored::refused;
+  }
+  co_return is_allowed;
+}
+
+}  // namespace
 
 using namespace std::chrono_literals;
 
@@ -114,16 +130,14 @@ kafka::SendGuard TopicRecords::guard(std::set<std::string> topics) const {
 }
 
 Async<bool> set_missed_tombstones(TopicRecords& records, std::string copy, bool may_lack) {
-  bool is_allowed = co_await records.refresh();
-  while (is_allowed) {
-    const auto record = records.find(copy);
-    if (!record || !record->is_synced() || record->may_lack_tombstones == may_lack) break;
-    auto changed = record;
-    changed->may_lack_tombstones = may_lack;
-    const auto stored = co_await records.replace(copy, record, changed);
-    is_allowed = stored != TopicRecords::Stored::refused;
-  }
-  co_return is_allowed;
+  return amend(records, std::move(copy), [may_lack](TopicRecord& record) {
+    if (record.is_synced()) record.may_lack_tombstones = may_lack;
+  });
+}
+
+Async<bool> set_reversed(TopicRecords& records, std::string topic) {
+  return amend(records, std::move(topic),
+               [](TopicRecord& record) { record.is_reversed = record.state == TopicRecord::State::promoted; });
 }
 
 const std::optional<TopicRecord>& readable_record(const StoredRecords& records, std::string_view copy) {

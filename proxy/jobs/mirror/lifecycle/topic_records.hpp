@@ -62,6 +62,9 @@ class TopicRecords {
 // Changes TopicRecord::may_lack_tombstones, unless a command has the topic. False: the cluster refuses that.
 Async<bool> set_missed_tombstones(TopicRecords& records, std::string copy, bool may_lack);
 
+// Sets TopicRecord::is_reversed, unless the topic is no longer promoted. False: the cluster refuses that.
+Async<bool> set_reversed(TopicRecords& records, std::string topic);
+
 // Empty also for a record that is not understood, so that a damaged one does not hide the other topics.
 // With a reference for `copy`, g++ 14 would take the result for a reference into a temporary name.
 const std::optional<TopicRecord>& readable_record(const StoredRecords& records, std::string_view copy);

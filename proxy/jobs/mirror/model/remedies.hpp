@@ -40,7 +40,8 @@ inline constexpr Remedy check_copy_pattern{"Check the pattern, --to, --prefix an
                                            "Check `switch.topics` and the Read ACL on __mirrorpid_topics."};
 inline constexpr Remedy avoid_name{"Exclude it, or use another prefix.", "Exclude it."};
 inline constexpr Remedy start_mirror{
-    "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.",
+    "Start `mirrorpid mirror`, or `serve` with its file. A running one notices new topics and partitions within 30 s, "
+    "or logs why it cannot.",
     instances_mirror_it};
 inline constexpr Remedy finish_first_copy{"Keep `mirrorpid mirror` running until the state is mirroring.",
                                           "Wait until the instances have brought it to the state mirroring."};
@@ -76,7 +77,7 @@ inline constexpr Remedy use_other_direction{
     "Exclude it, or move it to the active cluster with `mirrorpid promote` and then `mirrorpid reverse`, "
     "both with --from and --to."};
 inline constexpr Remedy make_copy{
-    "To make it a copy, run `mirrorpid reverse` to this destination.",
+    "To make it a copy, run `mirrorpid reverse` to this destination, or with the mirror's --config and this topic.",
     "To make it a copy, run `mirrorpid reverse`: with this file if a switch has fenced it, and otherwise "
     "for this topic alone, with --to this destination and --from the other cluster."};
 inline constexpr Remedy prepare_failback{

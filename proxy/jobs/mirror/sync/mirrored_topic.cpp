@@ -201,7 +201,7 @@ Async<std::optional<MirroredTopic::State>> MirroredTopic::check_lineage(const ka
   settings_.reset();
   if (verdict == LoopCheck::Verdict::returns && is_live_after_move(source_record_))
     throw FatalError(fmt::format("{}. {}", unreversed_reason, text_of(remedies::make_copy, clusters_.config.origin)));
-  co_return verdict == LoopCheck::Verdict::returns ? State::left_out : State::pending;
+  co_return verdict == LoopCheck::Verdict::unknown ? State::pending : State::left_out;
 }
 
 Async<kafka::TopicConfig> MirroredTopic::describe_source() {

@@ -10,7 +10,7 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-// Another mirror creates its copy, then stores the topic record, and only then writes.
+// Another mirror or a merge creates its topic, then stores the topic record or a position, and only then writes.
 Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::optional<TopicRecord> record,
                                          const kafka::TopicConfig& config) {
   constexpr auto record_patience = 30s;
@@ -20,6 +20,15 @@ Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::option
     if (!unknown_since_) unknown_since_ = clusters_.scheduler.now();
     // The caller reads a record that is found only now in its next attempt.
     if (record || (was_empty && clusters_.scheduler.now() < *unknown_since_ + record_patience))
+      co_return Verdict::unknown;
+  }
+  if (clusters_.config.is_reversed && topic_.destination_partitions == 0) {
+    constexpr auto position_patience = 10s;
+    const bool was_empty = co_await is_empty();
+    const bool is_of_others = co_await clusters_.is_of_others(topic_, record);
+    if (is_of_others) co_return Verdict::of_others;
+    if (!unknown_since_) unknown_since_ = clusters_.scheduler.now();
+    if (!record && was_empty && clusters_.scheduler.now() < *unknown_since_ + position_patience)
       co_return Verdict::unknown;
   }
   if (!record) {

@@ -9,7 +9,7 @@ namespace proxy {
 // end.
 class LoopCheck {
  public:
-  enum class Verdict { passes, returns, unknown };
+  enum class Verdict { passes, returns, of_others, unknown };
 
   // `topic` is updated in place by its owner.
   LoopCheck(MirrorClusters& clusters, const SelectedTopic& topic) : clusters_(clusters), topic_(topic) {}

@@ -18,10 +18,12 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
                               std::vector<SelectedTopic> selected, Verdict& verdict) {
   const auto records = co_await load_records(destination);
   const auto source_records = co_await load_records(source);
+  const auto source_merges = co_await load_source_merges(config, source);
+  const auto& destination_id = destination.metadata().cluster_id;
   std::erase_if(selected, [&](const SelectedTopic& topic) {
-    const bool returns =
-        topic.destination_partitions == 0 && returns_to({destination.metadata().cluster_id, {}}, config, topic,
-                                                        record_about(source_records, topic.name, topic.id));
+    const auto record = record_about(source_records, topic.name, topic.id);
+    const bool returns = belongs_to_others(config, topic, destination_id, record, source_merges) ||
+                         (topic.destination_partitions == 0 && returns_to({destination_id, {}}, config, topic, record));
     if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason(config)));
     if (returns) verdict.skipped[topic.name] = fmt::format("left out: {}", returning_reason(config));
     if (topic.partitions == 0) verdict.failures[topic.name] = "the source reports no partitions of it";

@@ -1,11 +1,11 @@
 // One file serves both directions of a mirror.
 #include "proxy/jobs/mirror/lifecycle/direction.hpp"
+#include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 #include "tests/proxy/jobs/world/pair.hpp"
 
 namespace standby {
 namespace {
 
-using proxy::Promoted;
 using Names = std::set<std::string>;
 
 struct OneFile : Pair {
@@ -17,9 +17,9 @@ struct OneFile : Pair {
     start();
   }
 
-  proxy::Directions directions(Promoted promoted = Promoted::goes_forward) {
+  proxy::Directions directions() {
     Clients clients(*this, forth);
-    return clock.run(find_directions(forth.config, back.config.source, clients.source, clients.destination, promoted));
+    return clock.run(proxy::find_directions(forth.config, back.config.source, clients.source, clients.destination));
   }
   bool wants_reversed_mirror() {
     run_for(40s);
@@ -80,7 +80,84 @@ TEST_CASE_METHOD(OneFile, "a reversed mirror copies new topics, but not those th
   REQUIRE(has_copy(b, a, "new"));
   CHECK(directions().back.contains("new"));
   CHECK_FALSE(a.has_topic("theirs"));
-  if (!is_promoted) CHECK(status(back).is_ready());
+  CHECK(status(back).is_ready());
+  expect(0, Verb::reverse, back);
+  expect(0, Verb::promote, back);
+  CHECK_FALSE(a.has_topic("theirs"));
+}
+
+TEST_CASE_METHOD(OneFile, "a reversed mirror leaves a merge's topic at the hub") {
+  auto& third = add(named("c"));
+  const bool is_merged_first = GENERATE(false, true);
+  third.create_topic("merged", 1, 1);
+  fill(third, {"merged", 0}, 1);
+  const auto theirs = merge_route(*this, third, b);
+  if (is_merged_first) REQUIRE(copy_once(theirs) == 0);
+  expect(0, Verb::promote, forth);
+  CHECK_THAT(expect(0, Verb::reverse, back), !mentions("merged"));
+  const auto reversed = start_mirror(*this, back);
+  run_for(30s);
+  if (!is_merged_first) {
+    b.create_topic("merged", 1, 1);
+    run_for(8s);  // the mirror lists the topic before it has a position
+    REQUIRE(copy_once(theirs) == 0);
+  }
+  run_for(1min);
+  CHECK((b.log_end({"merged", 0}) == 1 && status(back).is_ready()));
+  CHECK_THAT(expect(0, Verb::promote, back), !mentions("merged"));
+  CHECK_FALSE(a.has_topic("merged"));
+}
+
+TEST_CASE_METHOD(OneFile, "a promoted topic that `reverse` has left out is reported in the reversed direction") {
+  expect(0, Verb::promote, forth);
+  auto wave = back;
+  wave.config.topics = {"orders"};
+  expect(0, Verb::reverse, wave);
+  const auto reversed = start_mirror(*this, back);
+  fill(b, {"clicks", 0}, 1);
+  run_for(1min);
+  CHECK((directions().back.size() == 2 && directions().forward.empty()));
+  const auto partial = status(back);
+  INFO(partial.text);
+  CHECK_FALSE(partial.is_ready());
+  CHECK_THAT(partial.text, mentions("clicks") && mentions("mirrorpid reverse") && !mentions("Undoing"));
+  expect(0, Verb::reverse, back);
+  run_for(1min);
+  CHECK(status(back).is_ready());
+}
+
+TEST_CASE_METHOD(OneFile, "the direction is known while the source is down") {
+  const bool is_reversed = GENERATE(false, true);
+  expect(0, Verb::promote, forth);
+  if (is_reversed) expect(0, Verb::reverse, back);
+  a.stop();
+  CHECK(directions().back.size() == (is_reversed ? 2 : 0));
+  CHECK((status(forth).text.find("Undoing") == std::string::npos) == is_reversed);
+  Clients clients(*this, forth);
+  CHECK(clock.run(proxy::retired_status(forth.config, clients.destination))->has_reversed_topics == is_reversed);
+}
+
+TEST_CASE_METHOD(OneFile, "the direction outlasts the deletion of every reversed copy") {
+  move_and_reverse(forth, back);
+  for (const auto* topic : {"orders", "clicks"}) a.delete_topic(topic);
+  CHECK((directions().back.size() == 2 && wants_reversed_mirror()));
+  const auto reversed = start_mirror(*this, back);
+  CHECK(has_copy(b, a));
+}
+
+TEST_CASE("`reverse` fails until it may record the direction at the promoted cluster") {
+  OneFile pair(secured);
+  pair.expect(0, Verb::promote, pair.forth);
+  auto denial = allow(mirror_user, Operation::write, proxy::records_topic_name);
+  denial.permission = Acl::Permission::deny;
+  pair.b.add_acl(denial);
+  pair.run_for(2s);
+  CHECK_THAT(pair.expect(1, Verb::reverse, pair.back), mentions("cannot record the direction"));
+  pair.b.remove_acl(denial);
+  pair.run_for(2s);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.a.stop();
+  CHECK(pair.directions().back.size() == 2);
 }
 
 TEST_CASE_METHOD(OneFile, "the copies of another file's opposite mirror do not go back") {
@@ -113,8 +190,14 @@ TEST_CASE_METHOD(OneFile, "a failover back is found again while the destination 
   b.stop();
   REQUIRE(directions().back.size() == 2);
   run(Verb::failover, back);
-  CHECK(directions().back.empty());
-  CHECK(directions(Promoted::goes_back).back.size() == 2);
+  CHECK(directions().back.size() == 2);
+}
+
+TEST_CASE_METHOD(OneFile, "after a round trip, topics go forward also while the destination is down") {
+  move_and_reverse(forth, back);
+  move_and_reverse(back, forth);
+  b.stop();
+  CHECK((directions().back.empty() && directions().forward.size() == 2));
 }
 
 }  // namespace standby
