@@ -40,6 +40,13 @@ struct CutoverClients {
 void follow_direction(CutoverCommand& command, bool is_failover, cutover::Report& report) {
   const auto directions = find_directions(command);
   if (directions.back.empty() || (is_failover && !directions.has_source && !directions.forward.empty())) return;
+  if (is_failover && !directions.has_source)
+    return report.refuse(
+        assessment::kinds::original, directions.back,
+        fmt::format("`reverse` has made {} the standby, and it does not respond",
+                    to_string(command.mirror.source.bootstrap_servers.front())),
+        fmt::format("Leave the applications at {}, which lacks their latest records only if they have moved back since",
+                    to_string(command.destination.bootstrap_servers.front())));
   if (directions.forward.empty() || (is_failover && !directions.has_destination)) return aim_back(command, directions);
   report.refuse(assessment::kinds::original, {},
                 fmt::format("the topics go in both directions: {} to {}, and {} to {}", list_of(directions.forward),

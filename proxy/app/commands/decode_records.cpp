@@ -11,6 +11,7 @@
 #include "proxy/app/console/options/places.hpp"
 #include "proxy/app/console/options/syntax.hpp"
 #include "proxy/base/output.hpp"
+#include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/merge/inspect/trace/record_trace.hpp"
 #include "proxy/jobs/merge/model/labels.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
@@ -72,7 +73,8 @@ class Decoder {
     Description description{"", {{"pid", std::to_string(id.value)}, {"source", nullptr}, {"producer", nullptr}}};
     const auto producer = producer_of(file_, stored);
     if (!producer) {
-      description.text = fmt::format("no source is known for its producer ID {}: {}", id.value, describe_pid(id));
+      description.text =
+          fmt::format("no merge or listener is known for its producer ID {}: {}", id.value, describe_pid(id));
       return description;
     }
     const auto name = name_of(file_, stored, producer->source_id);
@@ -128,17 +130,22 @@ int decode_records(const config::Config& file, const std::vector<std::string>& p
   std::ranges::transform(places, records.begin(), cli::parse_record_place);
   static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
   boost::json::array all;
-  std::size_t index = 0;
   int exit_code = exit_done;
   try {
-    for (Decoder decoder(file); index < places.size(); ++index) {
-      auto description = decoder.describe(records[index].first, records[index].second);
-      if (format == Format::text) print(log::printable(places[index] + ": " + description.text));
-      description.json.insert({{"record", places[index]}, {"text", log::printable(description.text)}});
-      all.push_back(std::move(description.json));
+    Decoder decoder(file);
+    for (std::size_t index = 0; index < places.size(); ++index) {
+      try {
+        auto description = decoder.describe(records[index].first, records[index].second);
+        if (format == Format::text) print(log::printable(places[index] + ": " + description.text));
+        description.json.insert({{"record", places[index]}, {"text", log::printable(description.text)}});
+        all.push_back(std::move(description.json));
+      } catch (const FatalError& error) {  // about this record alone
+        complain(places[index] + ": " + error.what());
+        exit_code = exit_failed;
+      }
     }
   } catch (const std::runtime_error& error) {
-    complain(places[index] + ": " + error.what());
+    complain(error.what());
     exit_code = exit_failed;
   }
   if (format == Format::json) print(boost::json::serialize(all));

@@ -97,7 +97,7 @@ class DayTwo(unittest.TestCase):
         joined, salted = file.report("decode", "orders:0@3", "orders:0@6")
         self.assertEqual((joined["source"], joined["producer"], joined["original"]), ("eu", "7", "orders:0@3"))
         self.assertEqual((salted["source"], salted["producer"], salted["salted"]), ("us", "7", True))
-        file.run("decode", "orders:0@99", exit_code=1)
+        self.assertIn("source us", file.run("decode", "orders:0@99", "orders:0@6", exit_code=1))
 
         repeat = ("position", "set", "--merge", "eu", "orders:0@3")
         self.assertIn("[members]", file.run(*repeat, "--yes", exit_code=PROBLEM))

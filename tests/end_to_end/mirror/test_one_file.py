@@ -138,7 +138,7 @@ class OneFile(unittest.TestCase):
             self.service = self.file.serve()
             direction = f"The source is {live.bootstrap[0]}, and the destination is {standby.bootstrap[0]}."
             self.assertIn(direction, self.file.run("status", exit_code=1))
-            self.file.run("failover", "--yes", exit_code=1)
+            self.file.run("failover", "--yes", exit_code=3 if standby is self.a else 1)
             wait_until(lambda: any(one["problem"] for one in self.file.status().get("mirrors", [])), TIMEOUT, "alarm")
             live.write("orders", b"while the standby was down")
             standby.start(1)
@@ -157,7 +157,7 @@ class OneFile(unittest.TestCase):
         wait_until(lambda: "all-orders: left out" in self.service.log(), TIMEOUT, "the mirror to meet the topic")
         self.wait_until_ready(self.b, self.a)
         self.file.run("verify")
-        self.assertNotIn("all-orders", self.file.run("promote", "--yes"))
+        self.assertIn("all-orders is left out", self.file.run("promote", "--yes"))
         self.assertNotIn("all-orders", self.a.topics())
 
 

@@ -79,7 +79,7 @@ std::string summary_text(const Report& report) {
     const auto lead = fmt::format("{} {}: ", job.kind, log::printable(job.name));
     std::map<Outcome, std::set<std::string>> topics;
     for (const auto& [topic, entry] : job.checklist.entries())
-      topics[entry.outcome].insert(topic.empty() ? "the job" : topic);
+      topics[entry.outcome].insert(topic.empty() ? "the job as a whole" : topic);
     const auto [outcome, reason] = job.checklist.summary();
     if (outcome == Outcome::good) text += lead + "good\n";
     if (topics.contains(Outcome::bad)) text += wrap_text(lead, "bad: " + list_of(topics[Outcome::bad]));

@@ -96,6 +96,7 @@ struct TopicFacts {
   std::optional<TopicRecord> stored = {};            // under the copy's name, whichever topic it is about
   std::optional<TopicRecord> stored_at_source = {};  // the same under the source topic's name
   bool has_unreadable_record = false;
+  bool is_merged = false;                   // failover and reverse: a merge has written to it at the destination
   TopicRecord::MirrorOptions options = {};  // the recorded ones, unless the command gives others
   bool may_be_running = true;               // false: the mirror's group has no member for the topic
   std::string foreign_group = {};           // that group, if an application is a member of it
@@ -141,6 +142,7 @@ struct Facts {
   ClusterFacts source = {}, destination = {};
   Selection selection = {};  // without its topics
   std::vector<TopicFacts> topics = {};
+  std::set<std::string> of_others = {};  // selected, and not among `topics`: see belongs_to_others()
   std::vector<OwnTopicFacts> own_topics = {};
   TopicSide offsets_topic = {};                 // __consumer_offsets at the destination
   kafka::Permissions cluster_permissions = {};  // at the destination

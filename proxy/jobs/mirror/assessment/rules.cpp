@@ -30,6 +30,8 @@ void assess_selection(const Facts& facts, Collector& findings) {
     findings.add(kinds::reserved, name, "its name at the destination is reserved", facts.remedy(remedies::avoid_name));
   for (const auto& name : facts.selection.left_out)
     findings.add(kinds::left_out, name, left_out_reason, "Name it, or exclude it.");
+  for (const auto& name : facts.of_others)
+    findings.add(kinds::left_out, name, returning_reason(config), "Name it in `topics`, or exclude it.");
 
   std::set<std::string> unconfirmed;
   for (const auto& topic : facts.topics) {
@@ -177,6 +179,9 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, bool has_promo
                              promoted->source_cluster_id, facts.destination.id));
   if (need != ReversalNeed::comparison) return;
 
+  if (topic.is_merged)
+    findings.add(kinds::reversal_risk, name, "a merge has written to it at the old source, and would damage the copy",
+                 "Stop that merge first, or point it at the promoted cluster.");
   if (has_deleted_log(topic))
     findings.add(kinds::reversal_risk, name,
                  "it was deleted and created again since the promotion, and the old source has the deleted topic's "

@@ -16,8 +16,10 @@ class Scope {
     if (facts_.has_source()) facts_.selection = select_topics(config_, listings_.source, listings_.destination);
     std::map<std::string, SelectedTopic> all;
     for (auto& topic : std::exchange(facts_.selection.topics, {}))
-      if (!belongs_to_others(config_, topic, facts_.destination.id,
-                             record_about(listings_.source_records, topic.name, topic.id), listings_.source_merges))
+      if (belongs_to_others(config_, topic, facts_.destination.id,
+                            record_about(listings_.source_records, topic.name, topic.id), listings_.source_merges))
+        facts_.of_others.insert(topic.name);
+      else
         all.emplace(topic.name, std::move(topic));
     const auto recorded = select_recorded(config_, listings_.records, listings_.destination);
     std::vector<TopicRecord> copies;
@@ -40,7 +42,8 @@ class Scope {
   void add_unrecorded(std::map<std::string, SelectedTopic>& all) const {
     kafka::Metadata as_source;
     for (const auto& [name, topic] : listings_.destination.topics)
-      if (name.starts_with(config_.topic_prefix) && !record_about(listings_.records, name, topic.id))
+      if (name.starts_with(config_.topic_prefix) && !record_about(listings_.records, name, topic.id) &&
+          !is_merged(listings_.merges, name, topic.id))
         as_source.topics[name.substr(config_.topic_prefix.size())] = topic;
     for (const auto& topic : select_topics(config_, as_source, listings_.destination).topics)
       all.emplace(topic.name, topic);
@@ -56,6 +59,7 @@ class Scope {
         topic.stored_at_source = found->second;
     }
     topic.destination.metadata = listed(listings_.destination, copy);
+    topic.is_merged = is_merged(listings_.merges, copy, topic.topic.destination_id);
     topic.destination.record = record_about(listings_.records, copy, topic.topic.destination_id);
     if (const auto found = listings_.records.find(copy); found != listings_.records.end()) {
       topic.stored = found->second;

@@ -8,7 +8,7 @@ struct Listings {
   const kafka::Metadata &source, &destination;
   const StoredRecords &source_records, &records;
   const std::map<TopicPartition, LastKnown>& reports;
-  const MergePositions& source_merges;
+  const MergePositions &source_merges, &merges;
 };
 
 // Sets the selection and the topics of `facts`, with what the listings say about each.

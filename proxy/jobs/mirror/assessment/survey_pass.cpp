@@ -127,7 +127,7 @@ Async<> read_source(SurveyPass& pass) {
   auto probing = pass.source.topic_permissions(records_topic_name);
   auto looking = may_have_groups(pass.source);
   pass.source_records = co_await load_records(pass.source);
-  pass.source_merges = co_await load_source_merges(pass.config, pass.source);
+  if (pass.config.is_reversed) pass.source_merges = co_await load_merges(pass.source);
   const auto permissions = co_await probing;
   pass.has_groups = co_await looking;
   pass.facts.source = facts_of(pass.source);
@@ -144,8 +144,12 @@ Async<> run_pass(SurveyPass& pass) {
         !is_offline(pass, "__mirrorpid_progress"))
       values = co_await load_reports(pass.destination);
     const auto reports = parse_reports(values, pass.destination.metadata());
+    MergePositions merges;
+    if ((pass.purpose == Purpose::failover || pass.purpose == Purpose::reverse) &&
+        !is_offline(pass, positions_topic_name))
+      merges = co_await load_merges(pass.destination);
     select_scope(pass.facts, {pass.source.metadata(), pass.destination.metadata(), pass.source_records, pass.records,
-                              reports, pass.source_merges});
+                              reports, pass.source_merges, merges});
     read_list(pass, values);
   }
   std::list<Async<>> checks;

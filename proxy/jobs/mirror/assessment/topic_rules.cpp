@@ -125,6 +125,9 @@ class TopicRules {
         if (facts_.uses_source() && is_listed_as_outgrown())
           add(kinds::outgrown, outgrown_reason,
               "Both clusters have had writes. Stop the producers at one of them, and run `mirrorpid verify`.");
+        if (!facts_.has_source())
+          return add(kinds::copied_back, "it was promoted, and was last mirrored in the other direction",
+                     "If its applications have moved back to the source since, their later records are missing here.");
         // The command would have gone the other way if it had read the source in time.
         if (facts_.request.purpose == Purpose::promote && facts_.request.config.origin == config::Origin::mirrors)
           return add(kinds::original, "it is mirrored in the other direction", "Repeat the command.");

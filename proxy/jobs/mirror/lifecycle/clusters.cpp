@@ -155,7 +155,7 @@ Async<bool> MirrorClusters::has_reversed_topics() {
            matches(config.topics, name) && !matches(config.exclude, name, true);
   };
   const auto lacks_copy = [&](const auto& entry) {
-    return has_reversed_copy(entry.second, config) && entry.second->source_cluster_id == source.metadata().cluster_id &&
+    return has_reversed_copy(entry.second, config, source.metadata().cluster_id) &&
            source.metadata().topic(entry.first).partitions() == 0 && is_current(destination, entry);
   };
   if (std::ranges::any_of(records.all(), lacks_copy)) co_return true;
@@ -168,20 +168,24 @@ Async<bool> MirrorClusters::has_reversed_topics() {
 }
 
 Async<bool> MirrorClusters::is_of_others(SelectedTopic topic, std::optional<TopicRecord> record) {
-  if (!config.is_reversed || topic.destination_partitions > 0) co_return false;
-  const bool is_read = co_await refresh_source_merges_();
-  if (!is_read) throw RetriableError("cannot read which of the source's topics are merged");
+  if (!record) {
+    const auto failure = co_await refresh_source_merges_();
+    if (!failure.empty())
+      throw RetriableError("the mirror cannot tell whether a merge writes to it, because " + failure);
+  }
   co_return belongs_to_others(config, topic, destination.metadata().cluster_id, record, source_merges_.values);
 }
 
-// A failure must not keep a mirror from copying the topics that it has begun.
-Async<bool> MirrorClusters::read_source_merges() {
+// Returns a failure, which must not keep a mirror from copying the topics that it has begun.
+Async<std::string> MirrorClusters::read_source_merges() {
   try {
-    co_return co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, source_merges_));
+    const bool is_read =
+        co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, source_merges_));
+    co_return is_read ? "" : "the source does not respond";
   } catch (const std::runtime_error& error) {
     log::debug("the merges into the source are not known", {{"reason", error.what()}});
+    co_return error.what();
   }
-  co_return false;
 }
 
 CopySteps MirrorClusters::source_steps(const SelectedTopic& topic) const {

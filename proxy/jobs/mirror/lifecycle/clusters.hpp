@@ -67,12 +67,12 @@ class MirrorClusters {
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();
-  Async<bool> read_source_merges();
+  Async<std::string> read_source_merges();
   Async<> note_missed_tombstones(std::string copy);
 
   TopicRecords source_records_;
   InternalTopic::Table source_merges_;
-  Coalesced<bool> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
+  Coalesced<std::string> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
   Semaphore comparisons_;
   GatewayCheck gateways_{destination};
   ReplicationContext context_;

@@ -53,8 +53,10 @@ bool is_reversed_from(const TopicRecord& record, const config::Mirror& mirror, c
          (record.generation > 0 || record.mirror.name == reversed_name(mirror));
 }
 
-bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror) {
-  return at_destination && at_destination->is_reversed && is_recorded_by(mirror, *at_destination);
+bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror,
+                       const std::string& source_id) {
+  return at_destination && at_destination->is_reversed &&
+         (at_destination->source_cluster_id == source_id || names_source(mirror, *at_destination));
 }
 
 Directions directions_of(const config::Mirror& mirror, const config::Cluster& destination,
@@ -71,28 +73,33 @@ Directions directions_of(const config::Mirror& mirror, const config::Cluster& de
   const auto awaits_reversal = [](const std::optional<TopicRecord>& record) {
     return is_live_after_move(record) && record->state == TopicRecord::State::promoted;
   };
-  Directions copied{.has_source = at_source.has_value(), .has_destination = at_destination.has_value()}, promoted;
+  const auto is_from_destination = [&](const TopicRecord& record) {
+    return record.is_copied() && (at_destination ? record.source_cluster_id == at_destination->metadata.cluster_id
+                                                 : names_source(back, record));
+  };
+  // The undecided topics are those that no mirror of the file has copied yet from the cluster that has the original.
+  Directions copied{.has_source = at_source.has_value(), .has_destination = at_destination.has_value()}, undecided;
   for (const auto& topic : at_source ? select_topics(mirror, "", at_source->metadata, {}).topics : Selection().topics) {
     const auto record = record_in(at_source, topic.name), other = record_in(at_destination, topic.name);
     if (record && goes_back(*record, other))
-      (awaits_reversal(record) ? promoted : copied).back.insert(topic.name);
+      (awaits_reversal(record) ? undecided : copied).back.insert(topic.name);
     else
-      (awaits_reversal(other) ? promoted : copied).forward.insert(topic.name);
+      (awaits_reversal(other) || (record && is_from_destination(*record)) ? undecided : copied)
+          .forward.insert(topic.name);
   }
   for (const auto& topic :
        at_destination ? select_topics(mirror, "", at_destination->metadata, {}).topics : Selection().topics) {
     if (at_source && at_source->metadata.topic(topic.name).partitions() > 0) continue;
     const auto record = record_in(at_destination, topic.name);
-    if (has_reversed_copy(record, mirror) &&
-        (!at_source || record->source_cluster_id == at_source->metadata.cluster_id))
+    if (has_reversed_copy(record, mirror, at_source ? at_source->metadata.cluster_id : ""))
       copied.back.insert(topic.name);
     else if (!at_source && record && is_recorded_by(mirror, *record))
       copied.forward.insert(topic.name);
   }
-  // A mirror that already copies from the cluster of a promoted topic selects it too, and waits for `reverse`.
+  // A mirror that already copies from that cluster selects them too.
   auto all = copied;
-  (copied.back.empty() ? all.forward : all.back).merge(promoted.forward);
-  (copied.forward.empty() || !at_destination ? all.back : all.forward).merge(promoted.back);
+  (copied.back.empty() ? all.forward : all.back).merge(undecided.forward);
+  (copied.forward.empty() || !at_destination ? all.back : all.forward).merge(undecided.back);
   return all;
 }
 

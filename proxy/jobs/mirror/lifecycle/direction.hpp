@@ -15,8 +15,10 @@ config::Mirror reversed(config::Mirror mirror, const config::Cluster& destinatio
 // copy of that cluster. Other copies of it belong to a mirror of another file.
 bool is_reversed_from(const TopicRecord& record, const config::Mirror& mirror, const std::string& destination_id);
 
-// The same as the file's destination shows it, for a source that is down or has lost its copy.
-bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror);
+// The same as the file's destination shows it, for a source that is down or has lost its copy. `source_id` is empty if
+// it is down. The mirror's name does not count, because the files of several sites can have the same.
+bool has_reversed_copy(const std::optional<TopicRecord>& at_destination, const config::Mirror& mirror,
+                       const std::string& source_id);
 
 // What one cluster of a file's mirror shows.
 struct ClusterRecords {

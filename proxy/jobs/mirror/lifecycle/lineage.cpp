@@ -2,6 +2,14 @@
 #include "config/patterns.hpp"
 
 namespace proxy {
+namespace {
+
+bool is_named(const config::Mirror& mirror, const SelectedTopic& topic) {
+  return std::ranges::any_of(mirror.topics,
+                             [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; });
+}
+
+}  // namespace
 
 // Mirrors that keep the name can form a ring, in which the list must not grow.
 std::vector<TopicRecord::Upstream> lineage_of(const std::optional<TopicRecord>& record) {
@@ -44,16 +52,19 @@ void note_lineage(TopicRecord& record, const TopicRecord::Upstream& copy,
 
 bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record) {
-  const auto is_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; };
   if (!source_record) return false;
   // Applications have deleted the topic that they had moved to, and the source is its copy.
   if (const auto& live = target.stored; live && live->is_promoted() && !live->is_released && is_a_copy(source_record) &&
                                         source_record->source_cluster_id == target.cluster_id &&
                                         source_record->source_topic == topic.destination_name)
     return true;
-  if (std::ranges::any_of(mirror.topics, is_name))
+  if (is_named(mirror, topic))
     return (target.has_taken_over || source_record->generation > 0) && source_record->is_copied() &&
            topic.destination_partitions > 0 && source_record->source_topic_id == topic.destination_id;
+  // Only `reverse` may decide that another cluster takes the place of the file's source.
+  if (may_belong_to_others(mirror, topic) && is_live_after_move(source_record) &&
+      source_record->source_cluster_id != target.cluster_id)
+    return true;
   const TopicRecord::Upstream copy{target.cluster_id, topic.destination_name};
   const auto lineage = lineage_of(source_record);
   if (topic.destination_partitions == 0)
@@ -75,17 +86,23 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
   return !is_new_copy && std::ranges::count(ancestors_of(source_record), copy) > 0;
 }
 
-bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
-  const auto is_recorded = [&](const config::HostPort& server) {
+bool names_source(const config::Mirror& config, const TopicRecord& record) {
+  return std::ranges::any_of(config.source.bootstrap_servers, [&](const config::HostPort& server) {
     return std::ranges::count(record.mirror.source, to_string(server)) > 0;
-  };
-  return (config.is_from_file() && record.mirror.name == config.name) ||
-         std::ranges::any_of(config.source.bootstrap_servers, is_recorded);
+  });
+}
+
+bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
+  return (config.is_from_file() && record.mirror.name == config.name) || names_source(config, record);
+}
+
+bool may_belong_to_others(const config::Mirror& mirror, const SelectedTopic& topic) {
+  return mirror.is_reversed && topic.destination_partitions == 0 && !is_named(mirror, topic);
 }
 
 bool belongs_to_others(const config::Mirror& mirror, const SelectedTopic& topic, const std::string& destination_id,
                        const std::optional<TopicRecord>& source_record, const MergePositions& source_merges) {
-  if (!mirror.is_reversed || topic.destination_partitions > 0) return false;
+  if (!may_belong_to_others(mirror, topic)) return false;
   if (!source_record) return is_merged(source_merges, topic.name, topic.id);
   if (source_record->source_cluster_id == destination_id) return false;
   // A new cluster may have taken the place of the file's source.

@@ -30,12 +30,16 @@ struct MirrorTarget {
 bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record);
 
+// Whether only a pattern of a reversed mirror selects a topic that its destination lacks.
+bool may_belong_to_others(const config::Mirror& mirror, const SelectedTopic& topic);
 // Whether a mirror or merge of another site has brought the topic to the source of a reversed mirror, which leaves it
 // there: the file has never sent it to its own source.
 bool belongs_to_others(const config::Mirror& mirror, const SelectedTopic& topic, const std::string& destination_id,
                        const std::optional<TopicRecord>& source_record, const MergePositions& source_merges);
 
-// Whether the record names this mirror, or one of its source's bootstrap servers.
+// Whether the record names one of the bootstrap servers of this mirror's source.
+bool names_source(const config::Mirror& config, const TopicRecord& record);
+// Whether it does so, or names the mirror.
 bool is_recorded_by(const config::Mirror& config, const TopicRecord& record);
 
 // Whether the destination topic shows that a mirror has had it. `stored` is the record under its name.

@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/lifecycle/recorded_topics.hpp"
 
+#include "proxy/base/log.hpp"
+#include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/lifecycle/direction.hpp"
 #include "proxy/kafka/client/client.hpp"
 
@@ -13,14 +15,20 @@ Async<StoredRecords> load_records(kafka::Client& client) {
 
 Async<> read_merges(kafka::Client& cluster, InternalTopic::Table& table) {
   const auto permissions = co_await cluster.topic_permissions(positions_topic_name);
+  if (permissions.lacks(kafka::Permission::read))
+    throw BlockedError(std::string("it needs Read on ") + positions_topic_name);
   InternalTopic topic(cluster, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
-  if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(table);
+  co_await topic.update(table);
 }
 
-Async<MergePositions> load_source_merges(const config::Mirror& config, kafka::Client& source) {
+Async<MergePositions> load_merges(kafka::Client& cluster) {
   InternalTopic::Table table;
-  if (config.is_reversed && source.metadata().topics.contains(positions_topic_name))
-    co_await read_merges(source, table);
+  if (!cluster.metadata().topics.contains(positions_topic_name)) co_return MergePositions();
+  try {
+    co_await finishes_within(cluster.scheduler(), std::chrono::seconds(5), read_merges(cluster, table));
+  } catch (const std::runtime_error& error) {
+    log::debug("the merges into the cluster are not known", {{"reason", error.what()}});
+  }
   co_return std::move(table.values);
 }
 
@@ -52,7 +60,7 @@ Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, 
     const auto record = record_about(records, topic.destination_name, topic.destination_id);
     if (!record && records.at(topic.destination_name)) continue;  // it is about a deleted topic
     if (!record || !record->is_promoted()) co_return std::nullopt;
-    if (is_reversible(config) && has_reversed_copy(record, config)) status.has_reversed_topics = true;
+    if (is_reversible(config) && has_reversed_copy(record, config, "")) status.has_reversed_topics = true;
     const bool is_finished = record->state == TopicRecord::State::promoted;
     status.topics.push_back({topic.name, is_finished ? TopicStatus::State::promoted : TopicStatus::State::promoting});
   }

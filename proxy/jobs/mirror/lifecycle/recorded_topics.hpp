@@ -8,10 +8,10 @@ namespace proxy {
 // None if the client's metadata does not list the records' topic, or if they may not be read.
 Async<StoredRecords> load_records(kafka::Client& client);
 
-// Brings `table` up to date with the cluster's __mirrorpid_merges, if that exists and may be read.
+// Brings `table` up to date with the cluster's __mirrorpid_merges. Throws BlockedError if that may not be read.
 Async<> read_merges(kafka::Client& cluster, InternalTopic::Table& table);
-// The same for the source of a reversed mirror, and nothing for other mirrors: see belongs_to_others().
-Async<MergePositions> load_source_merges(const config::Mirror& config, kafka::Client& source);
+// As far as it can be read within 5 s. For a topic that it lacks, a command only reports more.
+Async<MergePositions> load_merges(kafka::Client& cluster);
 
 // The destination topics that have a record under their name, and whose source name the mirror selects. Those that the
 // metadata does not list have no partitions.

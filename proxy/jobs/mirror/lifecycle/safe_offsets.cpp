@@ -21,7 +21,8 @@ Async<OffsetsByGroup> read_group_offsets(kafka::Client& destination, std::vector
   require_complete(listing, destination.metadata());
   std::map<std::string, Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
   for (const auto& group : listing.groups)
-    if (group.type != kafka::GroupType::share && matches(patterns, group.id))
+    if (group.type != kafka::GroupType::share && !group.id.starts_with(mirror_group_prefix) &&
+        matches(patterns, group.id))
       pending[group.id] = destination.group_offsets(group);
   OffsetsByGroup all;
   for (auto& entry : pending) {

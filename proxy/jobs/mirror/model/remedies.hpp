@@ -82,7 +82,7 @@ inline constexpr Remedy make_copy{
     "for this topic alone, with --to this destination and --from the other cluster."};
 inline constexpr Remedy prepare_failback{
     "If its applications have not moved, see \"Undoing a promotion\" in the manual. Otherwise prepare a failback: run "
-    "`mirrorpid reverse` with the same --config, or with the promoted cluster as --from.",
+    "`mirrorpid reverse` for it, with the same --config or with the promoted cluster as --from.",
     "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it. The standby may "
     "have the last copy of some records. Only if nobody needs them, delete the topic at the standby and run "
     "`mirrorpid switch cancel`."};

@@ -18,7 +18,8 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
                               std::vector<SelectedTopic> selected, Verdict& verdict) {
   const auto records = co_await load_records(destination);
   const auto source_records = co_await load_records(source);
-  const auto source_merges = co_await load_source_merges(config, source);
+  MergePositions source_merges;
+  if (config.is_reversed) source_merges = co_await load_merges(source);
   const auto& destination_id = destination.metadata().cluster_id;
   std::erase_if(selected, [&](const SelectedTopic& topic) {
     const auto record = record_about(source_records, topic.name, topic.id);

@@ -94,7 +94,7 @@ TEST_CASE_METHOD(OneFile, "a reversed mirror leaves a merge's topic at the hub")
   const auto theirs = merge_route(*this, third, b);
   if (is_merged_first) REQUIRE(copy_once(theirs) == 0);
   expect(0, Verb::promote, forth);
-  CHECK_THAT(expect(0, Verb::reverse, back), !mentions("merged"));
+  CHECK_THAT(expect(0, Verb::reverse, back), !mentions("only this source has"));
   const auto reversed = start_mirror(*this, back);
   run_for(30s);
   if (!is_merged_first) {
@@ -104,8 +104,76 @@ TEST_CASE_METHOD(OneFile, "a reversed mirror leaves a merge's topic at the hub")
   }
   run_for(1min);
   CHECK((b.log_end({"merged", 0}) == 1 && status(back).is_ready()));
-  CHECK_THAT(expect(0, Verb::promote, back), !mentions("merged"));
-  CHECK_FALSE(a.has_topic("merged"));
+  SECTION("a failback names it") {
+    CHECK_THAT(expect(0, Verb::promote, back), mentions("merged is left out"));
+    CHECK_FALSE(a.has_topic("merged"));
+  }
+  SECTION("its exact name selects it") {
+    back.config.topics = {"merged"};
+    const auto naming = start_mirror(*this, back);
+    CHECK(has_copy(b, a, "merged"));
+  }
+}
+
+TEST_CASE_METHOD(OneFile, "a merge's topic at the standby does not fail a failover") {
+  auto& third = add(named("c"));
+  third.create_topic("merged", 1, 1);
+  fill(third, {"merged", 0}, 1);
+  REQUIRE(copy_once(merge_route(*this, third, b)) == 0);
+  a.stop();
+  CHECK_THAT(expect(0, Verb::failover, forth), !mentions("merged"));
+}
+
+TEST_CASE_METHOD(OneFile, "`reverse` warns of a merge into the topic that it makes a copy") {
+  auto& third = add(named("c"));
+  third.create_topic("orders", 1, 1);
+  fill(third, orders, 1);
+  REQUIRE(copy_once(merge_route(*this, third, a)) == 0);
+  expect(0, Verb::promote, forth);
+  CHECK_THAT(expect(0, Verb::reverse, back), mentions("Stop that merge"));
+}
+
+TEST_CASE_METHOD(OneFile, "only `reverse` lets a reversed mirror copy a topic that was promoted from another cluster") {
+  auto& third = add(named("c"));
+  third.create_topic("theirs", 1, 1);
+  fill(third, {"theirs", 0}, 1);
+  auto theirs = route(third, b);
+  theirs.config.origin = config::Origin::mirrors;
+  theirs.config.name = forth.config.name;
+  theirs.config.topics = {"theirs"};
+  REQUIRE(copy_once(theirs) == 0);
+  expect(0, Verb::promote, theirs);
+  move_and_reverse(forth, back, "orders|clicks");
+  const auto reversed = start_mirror(*this, back);
+  run_for(1min);
+  CHECK((!a.has_topic("theirs") && status(back).reasons.contains("reversed")));
+  expect(0, Verb::reverse, back);
+  CHECK(has_copy(b, a, "theirs"));
+}
+
+TEST_CASE("a reversed mirror begins no topic while it may not read the merges' positions") {
+  OneFile pair(secured);
+  pair.move_and_reverse(pair.forth, pair.back);
+  auto denial = allow(mirror_user, Operation::all, proxy::positions_topic_name);
+  denial.permission = Acl::Permission::deny;
+  pair.b.add_acl(denial);
+  pair.b.create_topic("new", 1, 1);
+  const auto reversed = start_mirror(pair, pair.back);
+  pair.run_for(1min);
+  CHECK_FALSE(pair.a.has_topic("new"));
+  pair.b.remove_acl(denial);
+  CHECK(pair.has_copy(pair.b, pair.a, "new"));
+}
+
+TEST_CASE_METHOD(OneFile, "what a second file has copied back fails over with the reversed topics") {
+  move_and_reverse(forth, back);
+  b.create_topic("later", 1, 1);
+  auto second = route(b, a);
+  second.config.topics = {"later"};
+  REQUIRE(copy_once(second) == 0);
+  CHECK(directions().forward.empty());
+  b.stop();
+  CHECK(directions().back.contains("later"));
 }
 
 TEST_CASE_METHOD(OneFile, "a promoted topic that `reverse` has left out is reported in the reversed direction") {
