@@ -164,9 +164,11 @@ class TopicRules {
   }
 
   void assess_first_records() {
+    // What applications have written to an adopted copy since its failover hides the lack.
+    const bool has_failed = std::ranges::count(record_->failed_for, kinds::incomplete.code) > 0;
     for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
-      if (lacks_first_copy(*record_, static_cast<std::int32_t>(i), copied_end(i),
-                           topic_.partitions[i].source_end.value_or(INT64_MAX)))
+      if (has_failed || lacks_first_copy(*record_, static_cast<std::int32_t>(i), copied_end(i),
+                                         topic_.partitions[i].source_end.value_or(INT64_MAX)))
         return add(kinds::incomplete, "its first copy is not finished, so it lacks more than the latest records",
                    facts_.uses_source() ? "" : "Only the source has them.");
   }

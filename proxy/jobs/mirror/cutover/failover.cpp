@@ -103,13 +103,18 @@ class Failover final : public Operation {
     auto taking = for_each(taken_over_, [this](const SelectedTopic& topic) { return take_over(topic); });
     co_await taking;
     Claim::Changes changes;
+    std::set<std::string> incomplete;
+    for (const auto& finding : report_.findings.all())
+      if (finding.is(kinds::incomplete)) incomplete.insert(finding.subjects.begin(), finding.subjects.end());
     for (const auto& topic : pending_) {
       const auto record = current_record(records_, topic);
       if (!record || record->phase() == TopicRecord::Phase::reversing)
         throw FatalError("the record of topic " + topic.destination_name + " has changed meanwhile");
+      auto failures = passing_failures();
+      if (incomplete.contains(topic.name)) failures.emplace_back(kinds::incomplete.code);
       if (record->state != State::promoted)
         changes[topic.destination_name] = {
-            record, committed(*record, destination_.scheduler().timestamp(), live_, passing_failures())};
+            record, committed(*record, destination_.scheduler().timestamp(), live_, std::move(failures))};
     }
     std::erase_if(pending_, [&](const SelectedTopic& topic) { return !changes.contains(topic.destination_name); });
     report_.advice = "Repeat the command to finish.";

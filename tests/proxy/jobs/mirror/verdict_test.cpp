@@ -79,6 +79,21 @@ TEST_CASE_METHOD(Pair, "a failover fails for an unfinished first copy however it
   CHECK(state(b, "orders") == State::promoted);
 }
 
+TEST_CASE_METHOD(Pair, "a repeated failover still fails for the unfinished first copy of an adopted topic") {
+  create_orders();
+  b.create_topic("orders", 1, 1);
+  REQUIRE(copy_once(forth) == 0);
+  b.delete_topic(proxy::records_topic_name);
+  REQUIRE(a.produce_in_transaction("User:admin", "pay", orders, {{clock.timestamp(), "key", "value"}}));
+  fill(a, orders, 10);
+  copy_once(forth);
+  REQUIRE(record(b, "orders").value().is_adopted);
+  a.stop();
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("first copy is not finished"));
+  fill(b, orders, 100);
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("first copy is not finished"));
+}
+
 TEST_CASE_METHOD(Pair, "a former source that is the whole copy of a third cluster fails over with success") {
   create_orders();
   auto& c = add(named("c"));
