@@ -28,9 +28,9 @@ class ServedFile:
         self.save()
         self.run("reload")
 
-    def serve(self, program=None):
+    def serve(self, program=None, options=()):
         log = temporary_directory("serve-") / "log"
-        process = Process([program or mirrorpid.program(), "serve", "--config", self.path], log)
+        process = Process([program or mirrorpid.program(), "serve", *options, "--config", self.path], log)
         self._case.addCleanup(process.kill)
         return process
 

@@ -1,5 +1,6 @@
 """A deployment of the last release is upgraded under running clients."""
 
+import subprocess
 import unittest
 
 from tests.end_to_end import admin, released, source_topics
@@ -34,6 +35,25 @@ class Upgrade(SwitchCase):
         running.restart_proxy(0)
         self.assertEqual(deployment.state()["term"], 2)
         running.finish_and_check(self, a)
+
+    def test_a_deployment_that_follows_the_changelog_switches_without_accepting_anything(self):
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
+        deployment = Deployment(a, b)
+        self.addCleanup(deployment.close)
+        deployment.program = released.program()
+        deployment.has_cluster_id = False  # as in that release's manual
+        deployment.write_files()
+        deployment.start()
+        running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
+        deployment.wait_until_switchable(b)
+        check = [mirrorpid.program(), "check", "--connect", "--config", deployment.file()]
+        done = subprocess.run(check, capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        deployment.program = mirrorpid.program()
+        running.restart_proxy(0, 1)
+        deployment.switch(b, "--replicas", "2", *SETTLE)
+        running.wait_for_progress()
+        running.finish_and_check(self, b)
 
     def test_a_failover_needs_no_consumer_to_stop_once_the_last_instance_is_upgraded(self):
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0"))
