@@ -84,6 +84,14 @@ Async<Beginning> first_position(const MergeRoute& route, LogView source, Positio
                     *choice.contradicted, route.clusters.source_id),
         fmt::format("For a clone: {}. For a recreated topic, stop the merge and set the position: {}",
                     source_id_remedy(route.clusters), route.reset_command("earliest")));
+  if (const auto& earlier = choice.outdated;
+      earlier && !earlier->is_for(route.settings) && earlier->pair == topic_pair_id(route.settings.source_id, {}))
+    throw FindingError(
+        merge_found::position_unconfirmed,
+        "the destination topic had no ID when the merge last wrote to it, so it was recreated, or its "
+        "cluster was upgraded",
+        fmt::format("Stop the merge. If the topic was recreated, run `{}`. Otherwise run `{}`",
+                    route.reset_command("earliest"), route.reset_command(std::to_string(earlier->position))));
   auto beginning = co_await find_beginning(route);
   require_no_problem(beginning);
   if (!beginning.position) beginning.position = co_await start_offset(route, source, start);

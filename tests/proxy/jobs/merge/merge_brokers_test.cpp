@@ -49,6 +49,20 @@ TEST_CASE_METHOD(Upgrading, "a running merge and its group go on whenever the so
   CHECK_FALSE(has_logged("copied from its start"));
 }
 
+TEST_CASE("a merge waits instead of beginning again when the destination's topic gets an id") {
+  Merging pair({}, {.has_topic_ids = false});
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 0);
+  pair.b.set_topic_id("orders", mapping::TopicId::parse("AAAAAAAAAAAAAAAAAAAAAQ").value());
+  pair.fill(pair.a, orders, 5);
+  CHECK((pair.merge_once() != 0 && pair.b.log_end(orders) == 10));
+  CHECK_THAT(ask(pair, Question::status, {pair.forth}).output,
+             mentions("position_unconfirmed") && mentions("orders:0@10"));
+  pair.a.commit(pair.group(), orders, 10);
+  CHECK(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+}
+
 TEST_CASE_METHOD(Upgrading, "a merge that was stopped during an upgrade goes on, also from the latest offset") {
   options().start.kind = config::Start::Kind::latest;
   REQUIRE(merge_once() == 0);
