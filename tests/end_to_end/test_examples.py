@@ -116,7 +116,8 @@ class Examples(unittest.TestCase):
         self.shell.write({"mirrorpid.yaml": pages.code_blocks(readme, "yaml")[0]})
         self.run_opening("state-topic.md")
 
-        merge, summary = pages.commands(readme)[0]
+        dry_run, (merge, summary) = pages.commands(readme)
+        self.shell.expect(*dry_run)
         screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
         self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
         producers = {batch.producer_id % 2**31 for batch in read_batches(self.hub, "all-orders")[0]}
@@ -148,7 +149,7 @@ class Examples(unittest.TestCase):
         self.shell.write({"mm2.properties": example})
         self.run_opening("mirror-maker.md")
         self.hub.delete_topic("__mirror_state")  # the page shows a first start, and this topic marks an upgrade
-        self.write_file_of("docs/proxy.md", "proxy.yaml")
+        self.write_file_of("README.md", "proxy.yaml")
         self.run_opening("proxy.md")
 
     @checks("platforms.md", "mirror.md", "failover.md")

@@ -76,14 +76,6 @@ class Documents(unittest.TestCase):
                 samples = "".join(sample for _, sample in pages.opening_commands(page))
                 self.assertRegex(samples, r"\w")
 
-    def test_the_readme_has_the_file_and_commands_of_the_proxys_page(self):
-        """tests/end_to_end/test_examples.py runs those of the page."""
-        readme = pages.Page("README.md", {}).sections["The proxy"]
-        opening = pages.Page("docs/proxy.md", {}).sections[""]
-        for language in ("yaml", "console"):
-            with self.subTest(language=language):
-                self.assertEqual(pages.code_blocks(readme, language), pages.code_blocks(opening, language)[:1])
-
     def test_the_readmes_figures_are_those_of_the_benchmarks(self):
         """The README gives two digits of each. The table of backlogs counts in thousands."""
         table = pages.Page("README.md", {}).sections["Performance"]
