@@ -35,8 +35,8 @@ def hide(drill, site, topic):
     site.create_topic(f"after-{drill.topic}")  # a broker that knows it has the ACLs too
 
 
-def assert_fails_over_at(drill, offsets):
-    (topic,) = drill.call("failover", "--format", "json").json()["topics"]
+def assert_fails_over_at(drill, offsets, exit_code=0):
+    (topic,) = drill.call("failover", "--format", "json", exit_code=exit_code).json()["topics"]
     drill.assertEqual([row["end_offset"] for row in topic["partitions"]], offsets)
 
 
@@ -117,7 +117,7 @@ def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
 def failover_of_an_adopted_copy_leaves_out_what_applications_already_wrote(drill):
     adopted(drill)
     drill.b.produce(drill.topic, [(b"early", b"")])
-    assert_fails_over_at(drill, drill.a.ends(drill.topic))
+    assert_fails_over_at(drill, drill.a.ends(drill.topic), exit_code=1)  # for the other producer's record
 
 
 @scenario(long=True, exclusive=True)

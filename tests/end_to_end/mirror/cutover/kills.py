@@ -94,7 +94,7 @@ def reverse_is_repeated_after_a_kill_at(drill, step):
     drill.turn()
     drill.write()
     kill_at(drill, step, "reverse")
-    drill.assertEqual(drill.call("reverse").steps(), REVERSE_STEPS)
+    drill.assertEqual(drill.call("reverse").steps(), [*REVERSE_STEPS, "record"])
     drill.assert_mirroring()
     drill.assert_not_recopied()
 
@@ -110,7 +110,7 @@ def recopy_is_repeated_after_a_kill_at(drill, step):
     file = drill.directory / "diverged.jsonl"
     command = ["reverse", "--recopy", "--save-diverged", file]
     kill_at(drill, step, *command)
-    drill.assertLessEqual(set(drill.call(*command).steps()), set(RECOPY_STEPS))
+    drill.assertLessEqual(set(drill.call(*command).steps()), {*RECOPY_STEPS, "record"})
     drill.assertEqual([json.loads(line)["offset"] for line in file.read_text().splitlines()], [lost])
     drill.assertNotEqual(drill.a.probe(drill.topic, "application"), ACCEPTED)
     drill.assert_complete(drill.a)
