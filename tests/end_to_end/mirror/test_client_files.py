@@ -91,7 +91,8 @@ class Authentication(unittest.TestCase):
         listener = "secure" if "SASL_SSL" in text else "mutual"
         cluster = types.SimpleNamespace(bootstrap=[address] if address else self.broker.login_bootstrap(listener))
         files = ["--source-config", self.write(text), "--destination-config", self.write(destination or text)]
-        return [cluster, cluster, topic, "--prefix", f"{name}.", "--group", name, "--accept", "open_copy", *files]
+        group = f"mirrorpid-{name}"  # as by default, so that no other mirror takes it for an application's
+        return [cluster, cluster, topic, "--prefix", f"{name}.", "--group", group, "--accept", "open_copy", *files]
 
     def run_once(self, text, name, **options):
         code, output = copying.run("mirror", *self.arguments(text, name, **options), "--once", timeout=TIMEOUT)
