@@ -42,7 +42,7 @@ class Upgrade(unittest.TestCase):
             for name, port in self.ports.items()
         ]
         merged = {"topics": ["orders"], "into": "all-orders", "batches": "join"}
-        merges = [{"name": name, "source_id": name, "source": self.clusters[name].settings(), **merged} for name in SITES]
+        merges = [{"name": one, "source_id": one, "source": self.clusters[one].settings(), **merged} for one in SITES]
         mirror = {"name": "eu-west", "source": self.eu.settings(), "topics": ["payments"], "groups": [".*"]}
         return [
             ServedFile(self, {"destination": hub | {"cluster_id": self.hub.cluster_id}, "sources": listeners}),

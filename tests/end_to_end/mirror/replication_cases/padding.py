@@ -67,7 +67,7 @@ class Cases(Case):
         self.wait(lambda: "partitions taken over" in second_hop.log(), "the second hop to start")
         self.wait_copied()
         self.use(first, middle)
-        self.start()
+        self.start("--accept", "topic_in_use")  # the topic exists so that the second hop sees the padding arrive
         self.use(first, last)
         self.wait_copied()
         self.assertEqual(second_hop.terminate(), 0)

@@ -194,7 +194,7 @@ class Cases(Case):
     def test_acls_that_differ_are_a_reason_if_they_are_synced(self):
         self.create_source()
         self.once()
-        self.source.deny(secured.TOPIC, self.topic, secured.READ, "application")
+        self.source.deny(secured.TOPIC, self.topic, secured.DESCRIBE_CONFIGS, "application")
         self.assertIn("acls", codes(self.assess()["notes"]))
         self.assertIn("User:application", str(self.assess("acls", arguments=["--acls"])["acls"]))
         self.once("--acls")
@@ -278,6 +278,8 @@ class Cases(Case):
         self.mirror_from = self.source.relayed
         service = self.serve()
         self.wait_copied()
+        self.wait(lambda: self.metric("failover_ready") == 1, "the standby to be Ready")
+        self.assess()
         with self.source_frozen(), self.source_down():
             self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
             self._processes.append(service.process)
