@@ -24,7 +24,7 @@ class Serving(merge_case.MergeCase):
     @long_only
     def test_a_producer_id_with_bit_62_is_mapped_like_any_other(self):
         self.write_bit_62("served-bit-62")
-        self.serve(entry("eu", SOURCE, "served-bit-62")).wait_for_status("eu", records=10)
+        self.serve(entry("eu", SOURCE, "served-bit-62", batches="keep")).wait_for_status("eu", records=10)
         self.assert_bit_62_is_mapped("served-bit-62")
 
     @long_only
@@ -35,7 +35,7 @@ class Serving(merge_case.MergeCase):
         write(SOURCE, topic, ["idempotent"], producer_id=3)
         write(SOURCE, topic, ["plain"])
         through = {"bootstrap_servers": [f"127.0.0.1:{listener.listen_port}"]}
-        service = self.serve(entry("eu", SOURCE, topic, listener=through), listeners=[listener])
+        service = self.serve(entry("eu", SOURCE, topic, listener=through, batches="keep"), listeners=[listener])
         service.wait_for_status("eu", records=2)
         self.assertEqual(values(DESTINATION, topic), values(SOURCE, topic))
         region = region_of(SOURCE.cluster_id)
