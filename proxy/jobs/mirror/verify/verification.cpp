@@ -25,6 +25,11 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
     const auto record = record_about(source_records, topic.name, topic.id);
     const bool returns = belongs_to_others(config, topic, destination_id, record, source_merges) ||
                          (topic.destination_partitions == 0 && returns_to({destination_id, {}}, config, topic, record));
+    const auto copy = record_about(records, topic.destination_name, topic.destination_id);
+    if (returns && copy && copy->is_copied()) {
+      verdict.failures[topic.name] = fmt::format("its copy has stopped: {}", returning_reason(config));
+      return true;
+    }
     if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason(config)));
     if (returns) verdict.skipped[topic.name] = fmt::format("left out: {}", returning_reason(config));
     if (topic.partitions == 0) verdict.failures[topic.name] = "the source reports no partitions of it";

@@ -130,6 +130,7 @@ TEST_CASE_METHOD(OneFile,
   REQUIRE(copy_once(merge_route(*this, third, b)) == 0);
   run_for(1min);
   CHECK_FALSE(status(back).is_ready());
+  CHECK(verify(back) != 0);
   reversed.reset();
   CHECK_THAT(expect(3, Verb::promote, back), mentions("merged: a merge has begun to write to it"));
   CHECK(a.log_end(merged) == 0);
