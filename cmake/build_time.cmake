@@ -6,7 +6,7 @@ option(OPTIMISE_FULLY "Compile the program and librdkafka at -O2, not only the c
 find_program(ccache_program ccache NO_CACHE)
 if(ccache_program AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # With relative paths, the packages' build and other clones reuse what one folder has compiled.
+    # With relative paths, the packages' build reuses what another build folder of this clone has compiled.
     set(ccache_mode CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
     add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -fno-working-directory)
   else()
