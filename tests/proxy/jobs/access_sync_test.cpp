@@ -51,7 +51,7 @@ struct Destination {
   Acls acls{allow("mirror", Op::alter, "kafka-cluster", Resource::cluster), allow("mirror", Op::all, "*")};
   bool allows_everyone = false;
   std::map<std::string, std::string> records;
-  std::map<std::string, Acls> released;
+  ReleasedAcls released{std::in_place};
   std::set<std::string> remarks;
   std::int64_t now = 0;
   std::size_t steps_left = SIZE_MAX;  // until the process is killed
@@ -262,7 +262,7 @@ TEST_CASE("access sync: what was revoked at the promoted cluster does not return
   Destination destination;
   destination.acls.insert({allow("u", Op::all, "a*"), allow("v", Op::read, "a")});
   const auto initial = destination.acls;
-  destination.released["a"] = {allow("u", Op::all, "a"), allow("v", Op::read, "a")};
+  destination.released->emplace("a", Acls{allow("u", Op::all, "a"), allow("v", Op::read, "a")});
   const OwnedTopics topics{{"a", {"a", {}, {}, true}}};
   destination.sync({allow("u", Op::read, "a")}, topics);
   CHECK(std::ranges::any_of(destination.remarks, [](const std::string& one) {
@@ -292,10 +292,20 @@ TEST_CASE("access sync: what was revoked at the promoted cluster does not return
   }
 }
 
+TEST_CASE("access sync: it stops if only the promoted cluster's unreadable ledger says what was revoked") {
+  Destination destination;
+  destination.acls.insert(allow("u", Op::read, "a"));
+  destination.released.reset();
+  const OwnedTopics topics{{"a", {"a", {}, {}, true}}};
+  CHECK_NOTHROW(destination.sync({allow("u", Op::read, "a")}, topics));
+  CHECK_THROWS_WITH(destination.sync({allow("v", Op::read, "a")}, topics),
+                    mentions("the source lacks ALLOW User:u Read on topic a, and only its topic __mirrorpid_access"));
+}
+
 TEST_CASE("access sync: access that the promoted cluster never had stays at the former source") {
   Destination destination;
   destination.acls.insert(allow("local", Op::all, "a"));
-  if (GENERATE(false, true)) destination.released["a"] = {allow("u", Op::read, "a")};
+  if (GENERATE(false, true)) destination.released->emplace("a", Acls{allow("u", Op::read, "a")});
   const OwnedTopics topics{{"a", {"a", {}, {}, true}}};
   destination.sync({allow("u", Op::read, "a")}, topics);
   CHECK(authorizes(destination.acls, allow("local", Op::read, "a")));
@@ -308,7 +318,7 @@ TEST_CASE("access sync: a DENY for revoked access takes nothing that the source 
   Destination destination;
   const auto from_all_hosts = allow(GENERATE("u", "*"), Op::read, "a");
   destination.acls.insert(from_all_hosts);
-  destination.released["a"] = {from_all_hosts};
+  destination.released->emplace("a", Acls{from_all_hosts});
   auto from_one_host = allow("u", Op::read, "a");
   from_one_host.host = "10.0.0.1";
   const OwnedTopics topics{{"a", {"a", {}, {}, true}}};

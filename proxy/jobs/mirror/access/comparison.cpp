@@ -36,7 +36,7 @@ Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDiffer
   TranslationInput input{clusters.source.metadata().cluster_id, owned_topics(clusters), *source,
                          current.foreign(*destination, now), clusters.destination.cluster().principal()};
   LedgerTopic at_source(clusters.source);
-  input.released = co_await released_at_source(clusters, at_source, input.topics);
+  if (syncs_acls) input.released = co_await released_at_source(clusters, at_source, input.topics);
   std::set<std::string> remarks;
   try {
     remarks = co_await translate_for_sources(clusters.source, input, current);

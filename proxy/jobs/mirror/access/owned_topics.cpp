@@ -93,15 +93,15 @@ Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledg
   co_return names;
 }
 
-Async<std::map<std::string, Acls>> released_at_source(const MirrorClusters& clusters, LedgerTopic& at_source,
-                                                      const OwnedTopics& topics) {
+Async<ReleasedAcls> released_at_source(const MirrorClusters& clusters, LedgerTopic& at_source,
+                                       const OwnedTopics& topics) {
   std::map<std::string, Acls> released;
   if (std::ranges::none_of(topics, [](const auto& entry) { return entry.second.was_source; })) co_return released;
   try {
     co_await at_source.refresh();
   } catch (const BlockedError& error) {
     log::debug(error.what());
-    co_return released;
+    co_return std::nullopt;
   }
   for (const auto& [name, topic] : topics) {
     const auto entry = at_source.ledger().topics.find(topic.source_name);

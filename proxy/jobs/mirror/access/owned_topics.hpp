@@ -13,9 +13,8 @@ OwnedTopics changeable_topics(const MirrorClusters& clusters);
 // The copies that have ACLs in the ledger, but have been deleted, or replaced by a topic that is not a copy.
 Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledger& ledger, const OwnedTopics& owned);
 
-// See TranslationInput::released. Empty if the source refuses its ledger.
-Async<std::map<std::string, Acls>> released_at_source(const MirrorClusters& clusters, LedgerTopic& at_source,
-                                                      const OwnedTopics& topics);
+Async<ReleasedAcls> released_at_source(const MirrorClusters& clusters, LedgerTopic& at_source,
+                                       const OwnedTopics& topics);
 
 // The ACLs of a cluster without those of fences. Nothing if it has no authorizer.
 Async<std::optional<Acls>> list_acls(kafka::Client& client);

@@ -4,6 +4,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/records/internal_topic.hpp"
 #include "proxy/jobs/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
@@ -69,13 +70,12 @@ class Translator {
 
   // Call it for all topics before add(). A former source keeps its own ACLs, whatever the promoted cluster revokes.
   void find_revoked(const std::string& name, const OwnedTopic& topic) {
-    const auto released = input_.released.find(name);
-    if (released == input_.released.end()) return;
+    if (!topic.was_source) return;
     for (const auto* acl : acls_on(input_.foreign, literal(Resource::topic, name)))
       for (const auto operation : reading_or_changing) {
         const auto grant = with(*acl, operation);
-        if (acl->allows() && implies(acl->operation, operation) &&
-            is_covered(narrowed_to(grant, name), released->second) && !is_granted_at_source(grant, topic))
+        if (acl->allows() && implies(acl->operation, operation) && may_be_released(grant, name) &&
+            !is_granted_at_source(grant, topic))
           revoked_.insert(grant);
       }
   }
@@ -260,6 +260,12 @@ class Translator {
     }
   }
 
+  bool may_be_released(const Acl& grant, const std::string& name) const {
+    if (!input_.released) return true;
+    const auto released = input_.released->find(name);
+    return released != input_.released->end() && is_covered(narrowed_to(grant, name), released->second);
+  }
+
   // Whether a DENY in place of this ALLOW would take away anything that the source grants on the topic.
   bool is_granted_at_source(const Acl& grant, const OwnedTopic& topic) const {
     const auto deny = denial_of(grant, topic.source_name);
@@ -271,6 +277,10 @@ class Translator {
     for (const auto* grant : acls_on(revoked_, literal(Resource::topic, name))) {
       const auto deny = denial_of(*grant, name);
       if (is_granted_at_source(*grant, topic) || may_apply_to_mirror(deny, entry.mirror_principals)) continue;
+      if (!input_.released)
+        throw BlockedError(fmt::format(
+            "the source lacks {}, and only its topic {} says whether that was revoked. Grant Read on that topic",
+            describe(*grant), ledger_topic_name));
       entry.acls.copy.insert(deny);
       entry.acls.promoted.insert(deny);
       remarks.insert(describe(deny) +

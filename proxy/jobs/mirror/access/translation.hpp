@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <vector>
 
 #include "proxy/jobs/mirror/access/ledger.hpp"
@@ -17,6 +18,10 @@ using OwnedTopics = std::map<std::string, OwnedTopic>;  // by destination name
 
 std::set<std::string> names_of(const OwnedTopics& topics);
 
+// By former source, the ACLs that the promotion of its copy has created at the present source. Nothing if that cluster
+// refuses its ledger.
+using ReleasedAcls = std::optional<std::map<std::string, Acls>>;
+
 struct TranslationInput {
   std::string source_cluster_id;
   OwnedTopics topics;
@@ -24,8 +29,7 @@ struct TranslationInput {
   Acls foreign;                     // the destination's ACLs that no mirror has created
   std::string own_principal = {};   // at the destination
   bool may_allow_everyone = false;  // at the destination, on a resource without ACLs
-  // By former source, the ACLs that the promotion of its copy has created at the present source.
-  std::map<std::string, Acls> released = {};
+  ReleasedAcls released = ReleasedAcls(std::in_place);
 };
 
 // Replaces the ledger's entries of the topics by what the source's ACLs call for. Returns remarks on what it leaves
