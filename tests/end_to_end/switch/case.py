@@ -72,11 +72,11 @@ class SwitchCase(unittest.TestCase):
         for code in ("member_late", "not_handed_over", "not_rejoined"):
             self.assertEqual(findings(report, code), [])
 
-    def there_and_back_and_there(self, deployment, running, a, b, *options, victims="idempotent"):
+    def there_and_back_and_there(self, deployment, running, a, b):
         for target in (b, a, b):
             if deployment.state()["term"] > 0:
                 deployment.reverse()
             lost = deployment.balancer.lost_bytes
-            deployment.switch(target, "--replicas", len(deployment.instances), *SETTLE, *options, victims=victims)
-            self.assertEqual(deployment.balancer.lost_bytes > lost, victims is not None)
+            deployment.switch(target, "--replicas", len(deployment.instances), *SETTLE, victims="idempotent")
+            self.assertGreater(deployment.balancer.lost_bytes, lost)
             running.wait_for_progress()

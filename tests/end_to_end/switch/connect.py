@@ -92,6 +92,10 @@ class Connect:
         """For each worker, the tasks that it has started and stopped so far."""
         return [re.findall(r"(?:Creating|Stopping) task \S+", worker.log()) for worker in self._workers]
 
+    def discovery_timeouts(self):
+        """How often a worker has stopped its tasks, because it found no coordinator within heartbeat.interval.ms."""
+        return sum(worker.log().count("Broker coordinator was unreachable") for worker in self._workers)
+
     def copied(self):
         file = self._directory / "out"
         return file.read_text().split() if file.exists() else []

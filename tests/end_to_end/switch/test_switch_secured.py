@@ -15,6 +15,7 @@ from tests.support.authority import Authority
 from tests.support.findings import full_text, problems_in
 
 MECHANISM = "SCRAM-SHA-512"
+LATE_SINK = ("member_late", ["connector-consumer-Sink-0 at /127.0.0.1 in group connect-Sink"])
 APPLICATIONS = {
     secured.TOPIC: (CREATE, READ, WRITE, DELETE, DESCRIBE_CONFIGS),
     secured.GROUP: (READ,),
@@ -56,6 +57,18 @@ def allow_applications(cluster):
 
 @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
 class SecuredSwitch(SwitchCase):
+    def switch(self, deployment, connect, target, *options):
+        """The TLS and SCRAM logins of all clients, with six brokers on two cores, can keep the worker from its
+        coordinator for three seconds. Kafka's WorkerCoordinator then stops the sink, whose consumer cannot leave its
+        group yet, and the switch rightly reports it."""
+        timeouts = connect.discovery_timeouts()
+        report = deployment.switch(target, *SETTLE, *options, exit_codes=(0, 3))
+        problems = [(one["code"], one["subjects"]) for one in problems_in(report)]
+        if problems and connect.discovery_timeouts() > timeouts:
+            self.assertEqual(problems, [LATE_SINK])
+        else:
+            self.assertEqual((report["result"], problems), ("done", []), deployment.logs())
+
     def test_secured_clients_and_connect_move_three_times_and_on_to_a_third_cluster(self):
         authority = Authority()
         authority.issue("broker")
@@ -84,7 +97,11 @@ class SecuredSwitch(SwitchCase):
         self.assertIn("acl_pattern", {one["code"] for one in refusal["findings"]})
         allow_applications(b)
         options = ("--client-config", running.directory / "java.properties")
-        self.there_and_back_and_there(deployment, running, a, b, *options, victims=None)
+        for target in (b, a, b):
+            if deployment.state()["term"] > 0:
+                deployment.reverse()
+            self.switch(deployment, connect, target, "--replicas", len(deployment.instances), *options)
+            running.wait_for_progress()
         connect.wait_for_progress()
 
         a.close()
@@ -94,7 +111,7 @@ class SecuredSwitch(SwitchCase):
         deployment.destination, deployment.peer = b, c
         deployment.write_files()
         running.restart_proxy()
-        deployment.switch(c, *SETTLE, *options)
+        self.switch(deployment, connect, c, *options)
         running.wait_for_progress()
         connect.finish_and_check(self, c)
         running.finish_and_check(self, c)
