@@ -171,7 +171,8 @@ class Faults(unittest.TestCase):
             service.replace_config()
             wait_until(lambda: "configuration taken" in service.log(), TIMEOUT, "the new configuration")
             service.process.send_signal(signal.SIGTERM)
-            log = service.wait_for_end(TIMEOUT)
+            log = service.wait_for_end(TIMEOUT, exit_code=1)
+        self.assertIn("did not sync its last group offsets mirror=kept", log)
         self.assertLess(log.index("stopping"), log.index("mirror ended"))
 
     def hang_the_source(self):
