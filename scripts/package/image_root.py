@@ -6,7 +6,15 @@ import shutil
 import sys
 from pathlib import Path
 
-from scripts.package.tarball import HEADER_ONLY_LIBRARIES, copy_licenses, files_to_bundle, packages_of, run
+from scripts.package.tarball import (
+    HEADER_ONLY_LIBRARIES,
+    as_packaged,
+    copy_licenses,
+    files_to_bundle,
+    ldd,
+    packages_of,
+    run,
+)
 
 CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 
@@ -14,7 +22,7 @@ CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 def loaded_files(program: Path) -> list[Path]:
     """The libraries, the plugins and the loader, by the paths under which they are opened."""
     bundled = files_to_bundle(program).values()
-    linked = re.findall(r"(/\S+) \(0x", run("ldd", program, *bundled))
+    linked = re.findall(r"(/\S+) \(0x", ldd(program, *bundled))
     plugins = (path.parent.resolve() / path.name for path in bundled if str(path) not in linked)
     return sorted({*map(Path, linked), *plugins})
 
@@ -29,9 +37,10 @@ def place(root: Path, path: str | Path) -> Path:
 def create(build: Path, root: Path) -> None:
     program = place(root, "/usr/local/bin/mirrorpid")
     run("strip", "-o", program, build / "mirrorpid")
-    libraries = loaded_files(program)
-    for path in (*libraries, CERTIFICATES, Path("/etc/os-release"), Path("/etc/debian_version")):
-        shutil.copy(path, place(root, path))
+    loaded = loaded_files(program)
+    libraries = [as_packaged(path) for path in loaded]
+    for path in (*loaded, CERTIFICATES, Path("/etc/os-release"), Path("/etc/debian_version")):
+        shutil.copy(as_packaged(path), place(root, path))
     place(root, "/usr/lib/ssl/cert.pem").symlink_to(CERTIFICATES)
     place(root, "/etc/mirrorpid").mkdir()
 

@@ -32,11 +32,29 @@ def run(*command: str | Path) -> str:
     return result.stdout
 
 
+def ldd(*files: Path) -> str:
+    """Prefers Debian's libraries. A compiler from elsewhere may have put its own first, and dpkg knows no license or
+    version of those."""
+    return run("env", f"LD_LIBRARY_PATH=/lib/{platform.machine()}-linux-gnu", "ldd", *files)
+
+
 def linked_libraries(*files: Path) -> set[Path]:
-    listing = run("ldd", *files)
+    listing = ldd(*files)
     if missing := re.findall(r"(\S+) => not found", listing):
         sys.exit(f"cannot find {', '.join(missing)}: {REMEDY}")
     return {Path(path) for path in re.findall(r"=> (/.+) \(0x", listing)}
+
+
+def files_of(package: str) -> list[Path]:
+    architecture = run("dpkg", "--print-architecture").strip()
+    return [Path(path) for path in run("dpkg-query", "--listfiles", f"{package}:{architecture}").splitlines()]
+
+
+def as_packaged(library: Path) -> Path:
+    """Debian's own file. ldconfig points Debian's link at a newer libstdc++ that was copied beside it."""
+    if library.name != "libstdc++.so.6":
+        return library
+    return next(path for path in files_of("libstdc++6") if path.match("libstdc++.so.6.*[0-9]"))
 
 
 def files_to_bundle(program: Path) -> dict[str, Path]:
@@ -46,8 +64,7 @@ def files_to_bundle(program: Path) -> dict[str, Path]:
     for path in plugins.values():
         if not path.exists():
             sys.exit(f"{path} is missing: {REMEDY}")
-    architecture = run("dpkg", "--print-architecture").strip()
-    glibc = {Path(path).name for path in run("dpkg-query", "--listfiles", f"libc6:{architecture}").splitlines()}
+    glibc = {path.name for path in files_of("libc6")}
     libraries = linked_libraries(program, *plugins.values())
     return plugins | {path.name: path for path in libraries if path.name not in glibc}
 
@@ -68,7 +85,7 @@ def copy_licenses(packages: set[str], target: Path) -> None:
 
 def bundle(root: Path) -> None:
     program, libraries, documents = root / "bin/mirrorpid", root / "lib/mirrorpid", root / "share/doc/mirrorpid"
-    files = files_to_bundle(program)
+    files = {name: as_packaged(path) for name, path in files_to_bundle(program).items()}
     for name, path in files.items():
         (libraries / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(path, libraries / name)
