@@ -12,7 +12,7 @@ from tests.deployment.traffic import PARTITIONS, STATE_TOPIC, Direct, Listeners,
 from tests.end_to_end import programs
 from tests.end_to_end.collisions import FIRST, SECOND
 from tests.end_to_end.merge.merging import committed_sum, end_sum
-from tests.end_to_end.topic_reader import StateTopic
+from tests.end_to_end.topic_reader import StateTopic, read_batches
 from tests.support import kafka_wire, mirrorpid
 from tests.support.process import wait_until
 
@@ -35,6 +35,13 @@ def example_values(hub, site):
 def has_served_both_sources(pod):
     metrics = pod.metrics()
     return all(metrics.get("mirrorpid_batches_mapped_total", source=name) for name in ("eu-west", "us-east"))
+
+
+def values_of(log):
+    return {
+        partition: [record.value for batch in batches for record in batch.read_records()]
+        for partition, batches in log.items()
+    }
 
 
 class Pods(unittest.TestCase):
@@ -93,9 +100,11 @@ class Pods(unittest.TestCase):
         traffic.stop()
 
         self.wait_until_merged("shared")
-        sent = sum(len(sender.acknowledged) for sender in traffic.senders)
+        proxied = [sender for sender in traffic.senders if sender.cluster_id != self.site.cluster_id]
+        sent = sum(len(sender.acknowledged) for sender in proxied)
         judgement = traffic.judgement(self.hub)
-        judgement.assert_all(*traffic.senders)
+        judgement.assert_all(*proxied)
+        self.assertEqual(values_of(judgement.joined), values_of(read_batches(self.site, "shared")))
         self.assertEqual({identity.cluster_id for identity in judgement.salted()}, {SECOND})
         print(f"{sent} batches of {len(judgement.mapped_ids())} producers, {len(judgement.said) - sent} stored twice")
 

@@ -10,7 +10,7 @@ import subprocess
 from tests.end_to_end import kafka, salted_load, topic_reader
 from tests.end_to_end.topic_reader import SaltKey, StateTopic, read_batches
 from tests.support import mirrorpid
-from tests.support.mapping import mapped, region_of
+from tests.support.mapping import JOINED_PRODUCER, mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
 
 # Defaults of public container images; the halves in which they differ do not count for the region.
@@ -101,8 +101,13 @@ class Judgement:
         self.state = StateTopic(cluster, state_topic, node)
         self.topic_id = topic_reader.text_of(cluster.metadata(topic, node)["topic_id"])
         self.said = []  # (identity, base sequence, batch), partition after partition
+        self.joined = collections.defaultdict(list)  # by partition: a merge's batches, which have several authors
+        joined_ids = {mapped(region, JOINED_PRODUCER) for region in regions.values()}
         for partition, batches in self.log.items():
             for batch in batches:
+                if batch.producer_id in joined_ids:
+                    self.joined[partition].append(batch)
+                    continue
                 identity, sequence = salted_load.identity_of(batch)
                 test.assertEqual(identity.partition, partition, "a batch in another partition")
                 self.said.append((identity, sequence, batch))
