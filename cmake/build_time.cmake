@@ -6,8 +6,9 @@ option(OPTIMISE_FULLY "Compile the program and librdkafka at -O2, not only the c
 find_program(ccache_program ccache NO_CACHE)
 if(ccache_program AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # With relative paths, the packages' build reuses what another build folder of this clone has compiled.
-    set(ccache_mode CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+    # With relative paths, the packages' build and other clones reuse what one folder has compiled. ccache guesses the
+    # compiler from its file name, and shares no precompiled header of an unknown one, such as a script named c++.
+    set(ccache_mode CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_COMPILERTYPE=gcc)
     add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -fno-working-directory)
   else()
     # clang's precompiled headers work only in the folder that has built them. Depend mode saves preprocessing.

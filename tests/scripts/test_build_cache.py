@@ -27,6 +27,9 @@ class BuildCache(unittest.TestCase):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (root / "CMakeLists.txt").write_text(PROJECT)
         (root / "main.cpp").write_text("int main() { return value; }\n")
+        compiler = root / "c++"  # as scripts/install_toolchain.sh writes it
+        compiler.write_text('#!/bin/sh\nexec g++ "$@"\n')
+        compiler.chmod(0o755)
 
         def run(*command):
             environment = os.environ | {"CCACHE_DIR": str(root / "cache")}
@@ -34,7 +37,7 @@ class BuildCache(unittest.TestCase):
 
         def value_built_in(folder, value):
             (root / "value.hpp").write_text(f"constexpr int value = {value};\n")
-            run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_CXX_COMPILER=g++")
+            run("cmake", "-G", "Ninja", "-B", folder, f"-DCMAKE_CXX_COMPILER={compiler}")
             run("ccache", "--zero-stats")
             run("ninja", "-C", folder, "small")
             return subprocess.run([root / folder / "small"], check=False).returncode
