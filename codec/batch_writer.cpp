@@ -15,7 +15,9 @@ BatchWriter::BatchWriter(Compression compression, std::optional<std::int64_t> ba
     : records_(compression, sizeof(RecordBatchHeader), effort), fixed_base_timestamp_(base_timestamp) {}
 
 void BatchWriter::begin_record(std::int64_t timestamp, std::size_t content_size) {
-  if (content_size > 1 << 20) records_.expect(content_size);
+  // The size comes from a record's length field, which in a corrupt batch can claim 2 GiB that never follow.
+  constexpr std::size_t expected_size_max = 128 << 20;
+  if (content_size > 1 << 20) records_.expect(std::min(content_size, expected_size_max));
   if (count_ == 0) {
     base_timestamp_ = fixed_base_timestamp_.value_or(timestamp);
     max_timestamp_ = timestamp;

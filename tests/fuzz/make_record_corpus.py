@@ -20,6 +20,7 @@ def plain_payloads() -> dict[str, bytes]:
         "overlong_varint": b"\x98\x80\x80\x80\x70" + RECORDS[1:],
         "rejected_endless_varint": b"\x98\x80\x80\x80\x80\0" + RECORDS[1:],
         "rejected_negative_length": b"\x01" + RECORDS[1:],
+        "rejected_length_of_2_gib": b"\xfe\xff\xff\xff\x0f" + RECORDS[1:],
         "rejected_missing_record": RECORDS[:13],
         "rejected_trailing_byte": RECORDS + b"\0",
     }
