@@ -12,9 +12,12 @@ struct Forwarded {
   std::size_t emptied;
 };
 
-Forwarded send_for_rebuild(Input frame, std::size_t piece) {
+enum class Client : std::uint8_t { unknown, copying };
+
+Forwarded send_for_rebuild(Input frame, std::size_t piece, Client client) {
   const mapping::PidMapper mapper({42});
   proxy::InFlight in_flight(64);
+  if (client == Client::copying) in_flight.order.note_copied_batch();
   proxy::TrafficObserver nobody;
   const codec::Advertise nowhere;
   proxy::StreamSetup setup{mapper, nowhere, in_flight, nobody, rebuilt_size_max};
@@ -51,6 +54,29 @@ bool has_same_refused_records(const Bytes& sent, std::span<std::byte> forwarded)
   return consumed_bytes(forwarded) == sent;
 }
 
+void check_forwarded(Forwarded forwarded, std::span<const codec::ProducePartition> before, bool is_well_formed) {
+  require(proxy::MemoryBudget::shared().used() == 0, "all memory is returned");
+  if (forwarded.passed.status == proxy::StreamStatus::fault) return;
+  require(is_well_formed && has_right_size(forwarded.passed.bytes),
+          "only a well-formed request is forwarded, with its new size");
+  std::vector<codec::ProducePartition> after;
+  require(!codec::for_each_partition(forwarded.passed.bytes, [&](const auto& one) { after.push_back(one); }),
+          "it stays well formed");
+  std::size_t empty = 0;
+  for (const auto& one : before)
+    if (consumed_bytes(one.records) == Bytes()) ++empty;
+  require(forwarded.emptied + (before.size() - after.size()) <= empty,
+          "only empty batches are acknowledged or removed");
+  if (before.size() != after.size())
+    return require(!before.front().expects_response, "each partition gets its response");
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    const auto sent = consumed_bytes(before[i].records);
+    require(after[i].records.empty() || sent == consumed_bytes(after[i].records) ||
+                (sent && has_same_refused_records(*sent, after[i].records)),
+            "a forwarded batch has the same records, or is still corrupt");
+  }
+}
+
 }  // namespace
 
 // Input: the size of the pieces less one, the version less three, whether the CRCs are repaired, and the body of a
@@ -61,30 +87,17 @@ void rebuild(Input input) {
   const bool repairs = take_byte(input) != 0;
   codec::Writer out(version >= 9);
   auto frame = out.integer(std::int16_t{0}).integer(version).integer(7).classic_string("").no_tags().raw(input).frame();
-  std::vector<codec::ProducePartition> before, after;
+  std::vector<codec::ProducePartition> before;
   const auto error = codec::for_each_partition(frame, [&](const auto& one) { before.push_back(one); });
   for (const auto& one : before)
     if (repairs) repair_crc(one.records);
 
-  auto whole = send_for_rebuild(frame, frame.size());
-  require(whole.passed.is_like(send_for_rebuild(frame, piece).passed), "cutting changes nothing");
-  require(proxy::MemoryBudget::shared().used() == 0, "all memory is returned");
-  if (whole.passed.status == proxy::StreamStatus::fault) return;
-  require(!error && has_right_size(whole.passed.bytes), "only a well-formed request is forwarded, with its new size");
-  require(!codec::for_each_partition(whole.passed.bytes, [&](const auto& one) { after.push_back(one); }),
-          "it stays well formed");
-  std::size_t empty = 0;
-  for (const auto& one : before)
-    if (consumed_bytes(one.records) == Bytes()) ++empty;
-  require(whole.emptied + (before.size() - after.size()) <= empty, "only empty batches are acknowledged or removed");
-  if (before.size() != after.size())
-    return require(!before.front().expects_response, "each partition gets its response");
-  for (std::size_t i = 0; i < before.size(); ++i) {
-    const auto sent = consumed_bytes(before[i].records);
-    require(after[i].records.empty() || sent == consumed_bytes(after[i].records) ||
-                (sent && has_same_refused_records(*sent, after[i].records)),
-            "a forwarded batch has the same records, or is still corrupt");
-  }
+  const auto whole = send_for_rebuild(frame, frame.size(), Client::copying);
+  require(whole.passed.is_like(send_for_rebuild(frame, piece, Client::copying).passed), "cutting changes nothing");
+  check_forwarded(whole, before, !error);
+  // An unknown client's request streams if its first batch is no copy. Later batches are then refused, not rebuilt.
+  check_forwarded(send_for_rebuild(frame, piece, Client::unknown), before, !error);
+  check_forwarded(send_for_rebuild(frame, frame.size(), Client::unknown), before, !error);
 }
 
 }  // namespace fuzz
