@@ -3,6 +3,7 @@
 #include "config/patterns.hpp"
 
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -55,7 +56,12 @@ void StandIn::start(const Topics& topics, bool is_once) {
   // A command line does not say what the mirror's was. A topic that is filled anew risks only time.
   config.pipelining = config.pipelining && (config.is_from_file() || is_once);
   config.topics.clear();
-  for (const auto& topic : topics) config.topics.push_back(config::escape_dots(topic.name));
+  for (const auto& topic : topics) {
+    // An exact name would tell a reversed mirror that its user wants other sites' records in that topic.
+    const bool stays_pattern = !is_once && config.is_reversed && !is_named(clusters_.config, topic);
+    const auto name = config::escape_dots(topic.name);
+    config.topics.push_back(stays_pattern ? "(" + name + ")" : name);
+  }
   mirror_ = start_(std::move(config), is_once);
 }
 

@@ -165,6 +165,30 @@ TEST_CASE_METHOD(OneFile,
   CHECK(a.log_end(merged) == 0);
 }
 
+TEST_CASE_METHOD(OneFile, "a failback without a service does not copy what a copying tool has written to the hub") {
+  const TopicPartition merged{"merged", 0};
+  auto& third = add(named("c"));
+  third.create_topic(merged.topic, 1, 1);
+  fill(third, merged, 3);
+  expect(0, Verb::promote, forth);
+  expect(0, Verb::reverse, back);
+  auto reversed = start_mirror(*this, back);
+  b.create_topic(merged.topic, 1, 1);
+  REQUIRE(run_until([&] { return a.has_topic(merged.topic); }, 2min));
+  run_for(10s);
+  reversed.reset();
+  run_for(1min);
+  REQUIRE(copy_once(merge_route(*this, third, b)) == 0);
+  b.delete_topic("__mirrorpid_merges");  // a copying tool leaves only its mapped batches
+  CHECK_THAT(expect(1, Verb::promote, back), mentions("merged-0 is 3 offsets behind"));
+  CHECK(has_logged("the source has records of a merge or a copying tool"));
+  CHECK(a.log_end(merged) == 0);
+
+  back.config.topics.emplace_back(merged.topic);
+  expect(0, Verb::promote, back);
+  CHECK(a.log_end(merged) == 3);
+}
+
 TEST_CASE_METHOD(OneFile, "a merge's topic at the standby does not fail a failover") {
   auto& third = add(named("c"));
   third.create_topic("merged", 1, 1);
