@@ -1,11 +1,7 @@
 cmake_minimum_required(VERSION 4.4)
-project(mirrorpid VERSION 0.11.0 LANGUAGES CXX)
+project(mirrorpid VERSION 0.12.0 LANGUAGES CXX)
 
-# Debian has no cross compiler of that version for the preset `arm64`.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
-  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}, and mirrorpid needs GCC 16. Delete "
-                      "${PROJECT_BINARY_DIR}, and name a newer compiler in CXX. See docs/install.md#toolchain.")
-endif()
+include(cmake/standard_library.cmake)
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)

@@ -1,13 +1,18 @@
-# The toolchain of the preset `arm64`: Debian's cross compiler, with the libraries of scripts/arm64_sysroot.sh.
+# The toolchain of the preset `arm64`: clang, with the libraries of scripts/arm64_sysroot.sh.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_C_COMPILER_TARGET aarch64-linux-gnu)
+set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
 
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../build/arm64-sysroot ABSOLUTE)
-if(NOT EXISTS ${CMAKE_SYSROOT})
-  message(FATAL_ERROR "${CMAKE_SYSROOT} does not exist. Run scripts/arm64_sysroot.sh first.")
+if(NOT EXISTS ${CMAKE_SYSROOT}/gcc)
+  message(FATAL_ERROR "${CMAKE_SYSROOT}/gcc does not exist. Run scripts/arm64_sysroot.sh first.")
 endif()
+file(GLOB gcc_folder ${CMAKE_SYSROOT}/gcc/lib/gcc/*/*)
+set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc_folder})
+set(CMAKE_EXE_LINKER_FLAGS_INIT "--gcc-install-dir=${gcc_folder} -static-libstdc++")
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)

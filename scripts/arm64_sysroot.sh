@@ -1,13 +1,15 @@
 #!/bin/bash
 # Unpacks the arm64 packages of the installed build and test libraries into build/arm64-sysroot, for the preset `arm64`.
+# GCC 16's libraries come from conda-forge, so this needs micromamba.
 # apt gets directories of its own, so this needs no root and adds no architecture to the system.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 sysroot=$PWD/build/arm64-sysroot
-[ ! -d "$sysroot" ] || exit 0
+[ ! -d "$sysroot/gcc" ] || exit 0
+command -v micromamba >/dev/null || { echo "arm64_sysroot.sh: needs micromamba on the PATH" >&2; exit 1; }
 work=$sysroot.work
-rm -rf "$work"
+rm -rf "$sysroot" "$work"
 mkdir -p "$work"/{lists/partial,cache/archives/partial,root/usr/lib}
 : >"$work/status"
 
@@ -31,5 +33,7 @@ done
 find "$work/root" -type l -lname '/*' -print0 | while IFS= read -r -d '' link; do
   ln -sfnr "$work/root$(readlink "$link")" "$link"
 done
+micromamba create --yes --quiet --prefix "$work/root/gcc" --platform linux-aarch64 --no-deps --override-channels \
+  --channel conda-forge {libgcc,libstdcxx}-devel_linux-aarch64=16
 mv "$work/root" "$sysroot"
 rm -rf "$work"

@@ -45,7 +45,3 @@ wrap() {  # NAME COMMAND
 for name in cc gcc; do wrap $name "$compiler-gcc $system"; done
 # Debian's libstdc++ is too old for the programs of this compiler.
 for name in c++ g++; do wrap $name "$compiler-g++ $system -static-libstdc++"; done
-
-# clang 22 and clang-tidy read this file once they are installed.
-mkdir -p /usr/lib/llvm-22/bin
-echo "--gcc-install-dir=$installed -static-libstdc++" >"/usr/lib/llvm-22/bin/$(uname -m)-pc-linux-gnu.cfg"
