@@ -1,8 +1,8 @@
 #!/bin/bash
 # What mirrorpid is for, shown on mock clusters: ./demo.sh
-# Installs what is missing, builds the program and runs `mirrorpid demo` with the arguments given.
-# ./demo.sh --kafka downloads Kafka instead, and shows the proxy, the mirror and a switch on three local brokers.
-# It builds nothing if MIRRORPID is the path of the program.
+# Installs what is missing, builds the part of the program that `mirrorpid demo` needs, and runs it: [--format json].
+# ./demo.sh --kafka builds the whole program, downloads Kafka, and shows the proxy, the mirror and a switch on three
+# local brokers. It builds nothing if MIRRORPID is the path of the program.
 
 # Up to the check for Linux, this script keeps to POSIX, because macOS has bash 3.2 and BSD's tools.
 repository=$(CDPATH='' cd "$(dirname "$0")" && pwd) || exit 1
@@ -37,14 +37,25 @@ require_programs() {  # PURPOSE PROGRAM...
 docs/install.md#toolchain says which versions are needed, and how to get them."
 }
 
-demo=(build/release/mirrorpid demo "$@")
-if [ "${1:-}" = --kafka ]; then
-  [ $# = 1 ] || { echo "demo.sh: --kafka takes no other arguments" >&2; exit 2; }
+usage="./demo.sh [--format text|json], or ./demo.sh --kafka"
+case $* in
+  "" | --format[\ =]text) format=text ;;
+  --format[\ =]json) format=json ;;
+  --kafka) ;;
+  -h | --help) echo "Usage: $usage" && exit ;;
+  --kafka\ *) echo "demo.sh: --kafka takes no other arguments" >&2 && exit 2 ;;
+  *) echo "demo.sh: unknown arguments '$*'. Use $usage" >&2 && exit 2 ;;
+esac
+
+targets=(mirrorpid_demo) minutes="3 to 5"
+# An outdated program must not stay where `cmake --install` would take it from.
+[ ! -e build/release/mirrorpid ] || targets+=(mirrorpid)
+if [ "$*" = --kafka ]; then
+  targets=(mirrorpid) minutes="7 to 12"
   install_packages demo
   require_programs "run Kafka" "${JAVA_HOME:+$JAVA_HOME/bin/}java" mvn python3
   echo "The demo on real brokers takes about 2 minutes." >&2
-  demo=(python3 -B -m scripts.demo_kafka)
-  [ -z "${MIRRORPID:-}" ] || exec "${demo[@]}"
+  [ -z "${MIRRORPID:-}" ] || exec python3 -B -m scripts.demo_kafka
 fi
 
 install_packages build
@@ -54,9 +65,9 @@ require_programs build "${build_programs[@]}"
 
 log=build/demo-build.log
 mkdir -p build
-if [ ! -x build/release/mirrorpid ]; then
-  echo "The first run takes 6 to 11 minutes on two cores." >&2
-  echo "Building librdkafka, and then mirrorpid (log: $log)" >&2
+if [ ! -x "build/release/${targets[0]}" ]; then
+  echo "The first build takes $minutes minutes on two cores." >&2
+  echo "Building librdkafka, and then ${targets[0]} (log: $log)" >&2
 fi
 
 # The elapsed time and Ninja's count of steps: in one line on a terminal, and otherwise in a line every 20 s.
@@ -79,9 +90,15 @@ show_progress() {
 
 CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh)
 export CMAKE_BUILD_PARALLEL_LEVEL
-if ! cmake --workflow --preset demo </dev/null 2>&1 | tee "$log" | show_progress; then
+if ! { cmake --preset demo && cmake --build --preset demo --target "${targets[@]}"; } </dev/null 2>&1 |
+  tee "$log" | show_progress; then
   tail -n 60 "$log" >&2
   fail_with_container_commands "the build failed (log: $log). It needs GCC 16, CMake 4.4 and scripts/packages-build.txt."
 fi
 
-exec "${demo[@]}"
+[ "$*" != --kafka ] || exec python3 -B -m scripts.demo_kafka
+build/release/mirrorpid_demo "$format"
+[ -e build/release/mirrorpid ] || cat >&2 <<END
+To build the rest of mirrorpid and install it, enter in $repository:
+  cmake --build build/release -j $CMAKE_BUILD_PARALLEL_LEVEL && sudo cmake --install build/release
+END

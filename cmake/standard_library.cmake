@@ -13,11 +13,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS MATCHES "--gcc
   string(APPEND CMAKE_EXE_LINKER_FLAGS " --ld-path=${ld_program} -static-libstdc++")
 endif()
 
-try_compile(has_standard_library NO_CACHE SOURCE_FROM_CONTENT library.cpp [[
+try_compile(has_standard_library SOURCE_FROM_CONTENT library.cpp [[
   #include <version>
   static_assert(_GLIBCXX_RELEASE >= 16);
   int main() {}
-]] OUTPUT_VARIABLE output)
+]] NO_CACHE OUTPUT_VARIABLE output)
 if(NOT has_standard_library)
   message(VERBOSE "${output}")
   message(FATAL_ERROR "${CMAKE_CXX_COMPILER} cannot build with the standard library of GCC 16 or later, which mirrorpid "

@@ -3,7 +3,7 @@ include(Catch)
 
 # Optimising the test cases takes longer than it saves. The code under test is in libraries.
 set(unoptimised $<$<CONFIG:RelWithDebInfo>:-O0>)
-add_shared_headers(test_headers ${PROJECT_SOURCE_DIR}/tests/support/catch.hpp ${common_includes})
+add_shared_headers(test_headers <tests/support/catch.hpp> ${common_includes})
 target_compile_options(test_headers PRIVATE ${unoptimised})
 target_link_libraries(test_headers PRIVATE Catch2::Catch2)
 
@@ -11,18 +11,18 @@ target_link_libraries(test_headers PRIVATE Catch2::Catch2)
 function(compile_like_tests target)
   target_link_libraries(${target} PRIVATE Catch2::Catch2 fmt::fmt)
   target_compile_options(${target} PRIVATE ${unoptimised})
-  target_precompile_headers(${target} REUSE_FROM test_headers)
+  precompile_headers(${target} REUSE_FROM test_headers)
   compile_together(${target})
 endfunction()
 
 # Finds the test cases of a program. One that warns `skipped: REASON` counts as skipped; Catch2 2 has no word for it.
 function(discover_tests program prefix)
   target_link_libraries(${program} PRIVATE Catch2::Catch2WithMain)
-  target_compile_definitions(${program} PRIVATE TEST_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors"
-                                                FUZZ_CORPUS="${PROJECT_SOURCE_DIR}/tests/fuzz/corpus")
+  # Relative to the repository, because absolute paths would miss ccache in each clone.
+  target_compile_definitions(${program} PRIVATE TEST_VECTORS="tests/vectors" FUZZ_CORPUS="tests/fuzz/corpus")
   compile_like_tests(${program})
   # Catch2 2 splits a name at a semicolon, and succeeds if a name matches no test.
-  catch_discover_tests(${program} TEST_PREFIX "${prefix}: "
+  catch_discover_tests(${program} TEST_PREFIX "${prefix}: " WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                        PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "warning:[^a-z]+skipped: "
                                   FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()

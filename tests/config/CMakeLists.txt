@@ -1,5 +1,4 @@
 add_folder_tests(config config)
-target_compile_definitions(config_tests PRIVATE EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/config/example.yaml"
-                                                FIRST_CONFIG="${PROJECT_SOURCE_DIR}/config/first.yaml")
+target_compile_definitions(config_tests PRIVATE EXAMPLE_CONFIG="config/example.yaml" FIRST_CONFIG="config/first.yaml")
 
 add_subdirectory(conversion)

@@ -10,6 +10,9 @@ from tests.support.process import temporary_directory
 COPIED = ("demo.sh", "scripts/install.sh", "scripts/packages-build.txt", "scripts/packages-demo.txt")
 POSIX_TOOLS = ("cat", "dirname")
 LINUX_TOOLS = ("grep", "ln", "mkdir", "mktemp", "rm", "sed", "sort", "tail", "tee")
+BUILDS_TARGETS = """[ "$1" = --build ] || exit 0
+mkdir -p build/release
+for target in "${@:5}"; do echo "$target" >>built; ln -f program "build/release/$target"; done"""
 CONTAINER_COMMANDS = """
     docker build -t mirrorpid -f docker/Dockerfile .
     docker run --rm --no-healthcheck mirrorpid demo
@@ -40,8 +43,8 @@ class Demo(unittest.TestCase):
         self.stub("bin/uname", "echo Linux")
         self.stub("bin/id", "echo 1000")
         self.stub("scripts/jobs.sh", "echo 1")
-        self.stub("program", 'echo "mirrorpid $*"')
-        self.stub("bin/cmake", "mkdir build/release && ln program build/release/mirrorpid")
+        self.stub("program", 'echo "${0##*/} $*"')
+        self.stub("bin/cmake", BUILDS_TARGETS)
         for name in ("c++", "ninja", "patch", "pkg-config"):
             self.stub(f"bin/{name}")
 
@@ -68,7 +71,7 @@ class Demo(unittest.TestCase):
         self.assertFalse((self.root / "build").exists())
 
     def assert_runs(self, done):
-        self.assertEqual((done.returncode, done.stdout), (0, "mirrorpid demo --format json\n"), done.stderr)
+        self.assertEqual((done.returncode, done.stdout), (0, "mirrorpid_demo json\n"), done.stderr)
         self.assertNotIn("docker", done.stderr)
 
     def test_another_system_is_refused_with_only_the_posix_shell_and_tools(self):
@@ -117,6 +120,36 @@ class Demo(unittest.TestCase):
     def test_a_missing_ccache_needs_no_root(self):
         self.use_debian(missing="ccache")
         self.assert_runs(self.demo("--format", "json"))
+
+    def built(self):
+        return (self.root / "built").read_text().split()
+
+    def test_only_the_demo_is_built_and_the_readme_has_the_same_way_to_the_rest(self):
+        self.use_linux()
+        done = self.demo()
+        self.assertEqual((done.returncode, done.stdout, self.built()), (0, "mirrorpid_demo text\n", ["mirrorpid_demo"]))
+        command = done.stderr.splitlines()[-1].strip()
+        self.assertIn(command.replace("-j 1", '-j "$(scripts/jobs.sh)"'), (REPOSITORY / "README.md").read_text())
+
+    def test_real_brokers_get_the_whole_program_which_later_demos_keep_up_to_date(self):
+        self.use_linux()
+        for name in ("java", "mvn", "python3"):
+            self.stub(f"bin/{name}", 'echo "$*"')
+        self.assertEqual((self.demo("--kafka").stdout, self.built()), ("-B -m scripts.demo_kafka\n", ["mirrorpid"]))
+        self.assertNotIn("the rest", self.demo().stderr)
+        self.assertEqual(self.built(), ["mirrorpid", "mirrorpid_demo", "mirrorpid"])
+
+    def test_a_failed_demo_fails_the_script(self):
+        self.use_linux()
+        self.stub("program", "exit 1")
+        self.assertEqual(self.demo().returncode, 1)
+
+    def test_a_mistyped_argument_is_refused_before_the_build(self):
+        self.use_linux()
+        done = self.demo("--kakfa")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("'--kakfa'. Use ./demo.sh [--format text|json], or ./demo.sh --kafka", done.stderr)
+        self.assertFalse((self.root / "build").exists())
 
     def test_the_manual_has_the_same_commands(self):
         self.assertIn(CONTAINER_COMMANDS, (REPOSITORY / "docs/install.md").read_text())

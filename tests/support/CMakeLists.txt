@@ -1,6 +1,6 @@
 add_library(test_support STATIC encoder.cpp json.cpp trace.cpp vectors.cpp)
 target_link_libraries(test_support PUBLIC codec Boost::json fmt::fmt)
-target_compile_definitions(test_support PRIVATE TEST_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors")
+target_compile_definitions(test_support PRIVATE TEST_VECTORS="tests/vectors")
 if(BUILD_TESTING)
   compile_like_tests(test_support)
 endif()

@@ -1,1 +1,1 @@
-add_folder_library(service asio_headers LINKS relay merge mirror switching)
+add_folder_library(service asio_headers LINKS relay_preflight merge mirror switching)
