@@ -5,69 +5,41 @@ include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")
 
-set(librdkafka_version 2.14.2)
+set(librdkafka_version 2.16.0)
+# The crate of the Rust bindings contains upstream's tag, unchanged. Unlike an archive that GitHub generates or one in
+# Debian's pool, a published crate neither changes nor disappears.
+set(librdkafka_url https://static.crates.io/crates/rdkafka-sys/rdkafka-sys-4.11.1%2B${librdkafka_version}.crate)
+set(librdkafka_sha256 88df612f0d688c1fe3a7926af3a5efbf53b9dc9f95843bb9acdeda0e9a868616)
 # Each patch begins with its reason. They are applied in the order of their names.
 file(GLOB librdkafka_patches ${CMAKE_CURRENT_LIST_DIR}/librdkafka/*.patch)
-# The checksum is that of the archive in Debian's source package: a `git archive` of upstream's commit 6516057. The
-# archive on upstream's release page has another top directory, and so another checksum.
-set(librdkafka_sha256 4d53568c13717b167d12c7b2a0fe12aeb5d6bfe02de53df5b68f86d870a81b33)
-set(librdkafka_directory confluentinc-librdkafka-6516057)
-set(librdkafka_url https://deb.debian.org/debian/pool/main/libr/librdkafka/librdkafka_${librdkafka_version}.orig.tar.gz)
-# For when the pool has dropped this version. Debian's snapshots name a file by its SHA-1.
-set(librdkafka_other_urls
-  https://snapshot.debian.org/file/c17925a33649621fbef639c995a3d98ec53ccfff
-  https://api.github.com/repos/confluentinc/librdkafka/tarball/v${librdkafka_version})
 # No copied record passes through librdkafka, so -O1 is enough.
 set(librdkafka_level -O1)
 if(OPTIMISE_FULLY)
   set(librdkafka_level -O2)
 endif()
 string(JOIN " " librdkafka_flags ${librdkafka_level} -g1 -std=gnu17 ${hardening_flags} ${fortify_flags})
-# Without curl, because mirrorpid fetches OAuth tokens itself.
+# Without curl, because mirrorpid fetches OAuth tokens itself, and without histograms, which only statistics use.
 set(librdkafka_options
   -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=${librdkafka_flags}"
   -DRDKAFKA_BUILD_STATIC=ON -DRDKAFKA_BUILD_EXAMPLES=OFF -DRDKAFKA_BUILD_TESTS=OFF
-  -DWITH_SSL=ON -DWITH_SASL=ON -DWITH_ZLIB=ON -DWITH_ZSTD=ON -DENABLE_LZ4_EXT=ON -DWITH_CURL=OFF)
+  -DWITH_SSL=ON -DWITH_SASL=ON -DWITH_ZLIB=ON -DWITH_ZSTD=ON -DENABLE_LZ4_EXT=ON -DWITH_CURL=OFF
+  -DWITH_HDRHISTOGRAM=OFF)
 if(CMAKE_CROSSCOMPILING)
   list(APPEND librdkafka_options --toolchain ${CMAKE_TOOLCHAIN_FILE})
 endif()
 
-# Tries the system's package mirrors through apt, which knows their proxies, and then the URLs above.
 function(download_librdkafka archive)
-  set(apt_helper /usr/lib/apt/apt-helper)
-  set(errors "")
-  if(EXISTS ${apt_helper})
-    cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
-    # --no-release-info: container images have no package lists.
-    execute_process(COMMAND apt-get indextargets --no-release-info --format "$(REPO_URI)"
-                            "Release: ${codename}" "Component: main" OUTPUT_VARIABLE mirrors ERROR_QUIET)
-    string(REGEX MATCHALL "[^\n]+" mirrors "${mirrors}")
-    list(REMOVE_DUPLICATES mirrors)
-    foreach(mirror IN LISTS mirrors)
-      execute_process(COMMAND ${apt_helper} download-file
-                              ${mirror}pool/main/libr/librdkafka/librdkafka_${librdkafka_version}.orig.tar.gz
-                              ${archive} SHA256:${librdkafka_sha256}
-                      TIMEOUT 600 RESULT_VARIABLE status OUTPUT_QUIET ERROR_VARIABLE error)
-      if(status EQUAL 0)
-        return()
-      endif()
-      string(APPEND errors "${error}")
-    endforeach()
+  # conda-forge's CMake has certificates of its own, which lack those that an administrator has added for a proxy.
+  set(system_certificates /etc/ssl/certs/ca-certificates.crt)
+  if(EXISTS ${system_certificates} AND NOT CMAKE_TLS_CAINFO AND NOT DEFINED ENV{SSL_CERT_FILE})
+    set(CMAKE_TLS_CAINFO ${system_certificates})
   endif()
-  foreach(url IN LISTS librdkafka_url librdkafka_other_urls)
-    file(DOWNLOAD ${url} ${archive} TLS_VERIFY ON INACTIVITY_TIMEOUT 60 TIMEOUT 600 STATUS result)
-    list(POP_FRONT result status)
-    if(status EQUAL 0)
-      file(SHA256 ${archive} checksum)
-      if(checksum STREQUAL librdkafka_sha256)
-        return()
-      endif()
-      set(result "the SHA-256 checksum is ${checksum}, expected ${librdkafka_sha256}")
-    endif()
-    string(APPEND errors "${url}: ${result}\n")
-  endforeach()
-  message(FATAL_ERROR "Cannot download librdkafka:\n${errors}"
-                      "Copy ${librdkafka_url} to this machine and configure with -DLIBRDKAFKA_ARCHIVE=FILE.")
+  file(DOWNLOAD ${librdkafka_url} ${archive} INACTIVITY_TIMEOUT 60 TIMEOUT 600 STATUS result)
+  list(POP_FRONT result status)
+  if(NOT status EQUAL 0)
+    message(FATAL_ERROR "Cannot download librdkafka: ${result}\n"
+                        "Copy ${librdkafka_url} to this machine and configure with -DLIBRDKAFKA_ARCHIVE=FILE.")
+  endif()
 endfunction()
 
 function(run_librdkafka_step)
@@ -99,7 +71,7 @@ function(build_librdkafka prefix)
   endif()
   file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${work})
 
-  set(source ${work}/${librdkafka_directory})
+  file(GLOB source ${work}/rdkafka-sys-*/librdkafka)
   foreach(patch IN LISTS librdkafka_patches)
     run_librdkafka_step(-E env patch --strip=1 --fuzz=0 --forward --batch --directory=${source} --input=${patch})
   endforeach()

@@ -60,7 +60,7 @@ def pinned_librdkafka() -> dict[str, object]:
         "SPDXID": "SPDXRef-librdkafka", "name": "librdkafka", "versionInfo": pin["version"],
         "licenseConcluded": "NOASSERTION", "licenseDeclared": "BSD-2-Clause",
         "downloadLocation": pin["url"].replace("${librdkafka_version}", pin["version"]),
-        "sourceInfo": "with the patches in cmake/librdkafka/",
+        "sourceInfo": "the folder librdkafka of that archive, with the patches in cmake/librdkafka/",
         "checksums": [{"algorithm": "SHA256", "checksumValue": pin["sha256"]}],
         "externalRefs": [{
             "referenceCategory": "PACKAGE-MANAGER", "referenceType": "purl",
