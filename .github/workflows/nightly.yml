@@ -25,17 +25,17 @@ jobs:
       container-options: --privileged --volume /var/lib/containers
 
   readme:  # as a new user: without a cache, and with only the toolchain installed first
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     container: {image: "debian:trixie", options: --init --shm-size 2g}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with: {persist-credentials: false}
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476  # v3.0.0
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39  # v3.2.1
         with: {init-shell: none, generate-run-shell: false}
       - run: scripts/install_toolchain.sh test
       - run: HOME=/root ./demo.sh
       - run: HOME=/root ./test.sh
       - if: failure()
-        uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9  # v7.0.2
         with: {name: test-logs-readme, path: build/test-logs, overwrite: true}

@@ -11,7 +11,7 @@ permissions: {contents: read}
 
 jobs:
   run:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     container:
       image: debian:bookworm
       options: --init --shm-size 2g ${{ inputs.container-options }}
@@ -35,16 +35,16 @@ jobs:
           apt-get update -q
           apt-get install -qy --no-install-recommends ca-certificates git zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with: {persist-credentials: false, fetch-depth: 0}
 
       - name: Install Go for the tests with franz-go
-        uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c  # v6.4.0
+        uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5  # v7.1.0
         with: {go-version: "1.27", cache: false}
       # The chart's tests can install these programs themselves, but they skip if that fails. This step fails instead.
       - name: Install Helm, etcd and the API server for the chart's tests
         id: chart
-        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476  # v3.0.0
+        uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39  # v3.2.1
         with:
           environment-name: chart
           create-args: kubernetes-helm=4.2 etcd=3.4 kubernetes-server=1.34
@@ -63,7 +63,7 @@ jobs:
       # A saved cache cannot be changed, so each run restores the newest cache and saves it under a new key.
       - name: Restore the compiler's output
         id: compiled
-        uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae  # v5.0.5
+        uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9  # v6.1.0
         with:
           path: ${{ env.COMPILED }}
           key: compiled-${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}
@@ -73,10 +73,10 @@ jobs:
       - run: HOME=/root sh -c "$COMMAND"  # Java and the scripts must agree on the home directory
       - name: Save the compiler's output, also after a failed test
         if: ${{ !cancelled() && steps.compiled.outcome == 'success' }}
-        uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae  # v5.0.5
+        uses: actions/cache/save@55cc8345863c7cc4c66a329aec7e433d2d1c52a9  # v6.1.0
         with:
           path: ${{ env.COMPILED }}
           key: ${{ steps.compiled.outputs.cache-primary-key }}
       - if: failure()
-        uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9  # v7.0.2
         with: {name: "test-logs-${{ inputs.name }}", path: build/test-logs, overwrite: true}
