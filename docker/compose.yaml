@@ -91,7 +91,7 @@ services:
     stop_grace_period: 75s
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.17.0
     restart: unless-stopped
     ports: ["127.0.0.1:9090:9090"]
     volumes:
@@ -103,7 +103,7 @@ services:
       start_period: 1m
 
   grafana:
-    image: grafana/grafana:12.3.1
+    image: grafana/grafana:13.3.2
     restart: unless-stopped
     ports: ["127.0.0.1:3000:3000"]
     volumes:
