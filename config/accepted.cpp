@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <expected>
 
 #include "config/patterns.hpp"
 
@@ -13,8 +14,9 @@ Parsed<std::vector<std::string>> parse_codes(std::string_view text, const char* 
                                              const std::vector<std::string>& acceptable) {
   auto codes = split_list(text);
   const auto is_acceptable = [&](const std::string& code) { return std::ranges::count(acceptable, code) > 0; };
-  if (std::ranges::all_of(codes, is_acceptable)) return {std::move(codes), {}};
-  return {{}, fmt::format("is not a finding that a {} can accept: use {}", job, fmt::join(acceptable, ", "))};
+  if (std::ranges::all_of(codes, is_acceptable)) return codes;
+  return std::unexpected(
+      fmt::format("is not a finding that a {} can accept: use {}", job, fmt::join(acceptable, ", ")));
 }
 
 }  // namespace

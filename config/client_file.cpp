@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <expected>
 #include <fstream>
 #include <set>
 #include <system_error>
@@ -47,18 +48,18 @@ ClientFile unreadable(const std::string& path, const std::string& problem) {
 
 Parsed<std::string> read_file_start(const std::string& path, std::size_t size_max) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) return {{}, unreadable_file_problem(errno)};
+  if (!file) return std::unexpected(unreadable_file_problem(errno));
   // In pieces, because a service reads its users' files every second.
   std::string text;
   for (std::array<char, 4096> piece{}; file && text.size() <= size_max;)
     text.append(piece.data(), static_cast<std::size_t>(file.read(piece.data(), piece.size()).gcount()));
-  if (file.bad()) return {{}, unreadable_file_problem(errno)};
-  return {std::move(text), {}};
+  if (file.bad()) return std::unexpected(unreadable_file_problem(errno));
+  return text;
 }
 
 Parsed<std::string> read_small_file(const std::string& path) {
   auto text = read_file_start(path, properties_size_max);
-  if (text.value && text.value->size() > properties_size_max) return {{}, "is larger than 1 MiB"};
+  if (text && text->size() > properties_size_max) return std::unexpected("is larger than 1 MiB");
   return text;
 }
 
@@ -75,12 +76,12 @@ std::string ClientFile::value(std::string_view key) const {
 ClientFile parse_client_file(std::string_view text, const std::string& path, const Environment& environment,
                              const ReadFile& read_file) {
   auto parsed = parse_properties(text, is_librdkafka_text);
-  if (parsed.value) parsed = parse_properties(text, verbatim_keys({*parsed.value, {}, {}}));
-  if (!parsed.value) return unreadable(path, parsed.problem);
+  if (parsed) parsed = parse_properties(text, verbatim_keys({*parsed, {}, {}}));
+  if (!parsed) return unreadable(path, parsed.error());
 
   ClientFile file;
   std::set<std::string> keys;
-  for (auto property = parsed.value->rbegin(); property != parsed.value->rend(); ++property)
+  for (auto property = parsed->rbegin(); property != parsed->rend(); ++property)
     if (keys.insert(property->key).second) file.properties.push_back(std::move(*property));
   std::ranges::reverse(file.properties);
   resolve_config_providers(file, path, environment, read_file);
@@ -90,8 +91,8 @@ ClientFile parse_client_file(std::string_view text, const std::string& path, con
 
 ClientFile read_client_file(const std::string& path, const Environment& environment) {
   const auto text = read_small_file(path);
-  if (!text.value) return unreadable(path, text.problem);
-  return parse_client_file(*text.value, path, environment, read_small_file);
+  if (!text) return unreadable(path, text.error());
+  return parse_client_file(*text, path, environment, read_small_file);
 }
 
 }  // namespace config

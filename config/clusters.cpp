@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <expected>
+
 #include "config/file_limits.hpp"
 
 namespace config {
@@ -19,11 +21,12 @@ Parsed<std::vector<BootstrapServer>> parse_server_list(std::string_view text) {
       part = part.substr(0, part.find_last_not_of(" \t\n") + 1);
     }
     auto server = parse_bootstrap_server(part);
-    if (!server.value)
-      return {{}, is_list ? fmt::format("(server {}) {}", servers.size() + 1, server.problem) : server.problem};
-    servers.push_back(std::move(*server.value));
+    if (!server)
+      return std::unexpected(is_list ? fmt::format("(server {}) {}", servers.size() + 1, server.error())
+                                     : server.error());
+    servers.push_back(std::move(*server));
   } while (!text.empty());
-  return {std::move(servers), {}};
+  return servers;
 }
 
 }  // namespace

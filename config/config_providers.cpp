@@ -1,6 +1,7 @@
 #include "config/config_providers.hpp"
 
 #include <boost/regex.hpp>
+#include <expected>
 #include <filesystem>
 
 namespace config {
@@ -18,11 +19,11 @@ bool is_allowed(const std::filesystem::path& path, const std::vector<std::string
 
 Parsed<std::string> value_in(const std::string& text, const std::string& key) {
   const auto properties = parse_properties(text);
-  if (!properties.value) return {{}, "its file " + properties.problem};
-  const auto found = std::ranges::find(properties.value->rbegin(), properties.value->rend(), key, &Property::key);
-  if (found == properties.value->rend()) return {{}, "its file does not have this key"};
-  if (found->has_malformed_escape) return {{}, "its value has a malformed \\uXXXX escape"};
-  return {found->value, {}};
+  if (!properties) return std::unexpected("its file " + properties.error());
+  const auto found = std::ranges::find(properties->rbegin(), properties->rend(), key, &Property::key);
+  if (found == properties->rend()) return std::unexpected("its file does not have this key");
+  if (found->has_malformed_escape) return std::unexpected("its value has a malformed \\uXXXX escape");
+  return found->value;
 }
 
 class Providers {
@@ -43,13 +44,14 @@ class Providers {
       const auto name = variable.substr(0, variable.find(':'));
       if (name != variable && std::ranges::count(names_, name) > 0) {
         // Messages quote the variable, which must not have swallowed a later JAAS option.
-        if (variable.find_first_of("=\"'") != std::string::npos) return {{}, "a variable lacks its closing brace"};
-        if (++variables_ > variables_max) return {{}, "the file has more than 100 variables"};
+        if (variable.find_first_of("=\"'") != std::string::npos)
+          return std::unexpected("a variable lacks its closing brace");
+        if (++variables_ > variables_max) return std::unexpected("the file has more than 100 variables");
         const auto found = look_up(name, variable.substr(name.size() + 1));
-        if (!found.value) return {{}, "cannot resolve ${" + variable + "}: " + found.problem};
-        size_ += found.value->size();
-        if (size_ > properties_size_max) return {{}, "the file's variables expand to more than 1 MiB"};
-        value.append(text.substr(0, begin)).append(*found.value);
+        if (!found) return std::unexpected("cannot resolve ${" + variable + "}: " + found.error());
+        size_ += found->size();
+        if (size_ > properties_size_max) return std::unexpected("the file's variables expand to more than 1 MiB");
+        value.append(text.substr(0, begin)).append(*found);
       } else {
         if (name == "file" || name == "env") has_undeclared = true;
         warn_of_bare_variable(variable, place);
@@ -60,7 +62,7 @@ class Providers {
     if (has_undeclared)
       file_.warnings.push_back(
           {place, "a variable is not replaced, because config.providers does not list its provider"});
-    return {value.append(text), {}};
+    return value.append(text);
   }
 
  private:
@@ -87,28 +89,28 @@ class Providers {
     if (type.ends_with(".EnvVarConfigProvider")) return from_environment(key, setting("param.allowlist.pattern"));
     const bool is_directory = type.ends_with(".DirectoryConfigProvider");
     if (!is_directory && !type.ends_with(".FileConfigProvider"))
-      return {{},
-              prefix +
-                  "class must be FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of "
-                  "org.apache.kafka.common.config.provider"};
-    if (colon == std::string::npos) return {{}, "write ${" + name + ":PATH:KEY}"};
+      return std::unexpected(prefix +
+                             "class must be FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of "
+                             "org.apache.kafka.common.config.provider");
+    if (colon == std::string::npos) return std::unexpected("write ${" + name + ":PATH:KEY}");
     const auto path = reference.substr(0, colon) + (is_directory ? "/" + key : "");
-    if (!is_allowed(path, split_values(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
+    if (!is_allowed(path, split_values(setting("param.allowed.paths"))))
+      return std::unexpected("allowed.paths excludes it");
     const auto text = read_file_(path);
-    if (!text.value) return {{}, "its file " + text.problem};
-    return is_directory ? text : value_in(*text.value, key);
+    if (!text) return std::unexpected("its file " + text.error());
+    return is_directory ? text : value_in(*text, key);
   }
 
   Parsed<std::string> from_environment(const std::string& name, const std::string& pattern) const {
     auto value = environment_(name);
-    if (!value) return {{}, "the environment variable is not set"};
+    if (!value) return std::unexpected("the environment variable is not set");
     try {
       if (!pattern.empty() && !boost::regex_match(name, boost::regex(pattern)))
-        return {{}, "allowlist.pattern excludes it"};
+        return std::unexpected("allowlist.pattern excludes it");
     } catch (const std::runtime_error&) {
-      return {{}, "allowlist.pattern is not a usable regular expression"};
+      return std::unexpected("allowlist.pattern is not a usable regular expression");
     }
-    return {std::move(value), {}};
+    return std::move(*value);
   }
 
   ClientFile& file_;
@@ -127,10 +129,10 @@ void resolve_config_providers(ClientFile& file, const std::string& path, const E
   for (auto& property : file.properties) {
     const Place place{path, property.line, 1};
     auto expanded = providers.expand(property.value, place);
-    if (expanded.value)
-      property.value = std::move(*expanded.value);
+    if (expanded)
+      property.value = std::move(*expanded);
     else
-      file.problems.push_back({place, expanded.problem});
+      file.problems.push_back({place, expanded.error()});
   }
 }
 

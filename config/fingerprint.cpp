@@ -33,9 +33,9 @@ std::uint64_t content_of_client_file(const std::string& path, const Environment&
   if (!std::filesystem::is_regular_file(path, error)) return 0;
   const auto read = [&](const std::string& file) { return read_small_file(*paths.insert(file).first); };
   const auto text = read(path);
-  if (!text.value) return 0;
+  if (!text) return 0;
   std::uint64_t all = 0;
-  for (const auto& property : parse_client_file(*text.value, path, environment, read).properties) {
+  for (const auto& property : parse_client_file(*text, path, environment, read).properties) {
     all = join(all, std::hash<std::string>()(property.value));
     if (property.key.ends_with(".location")) all = join(all, content_of(*paths.insert(property.value).first));
   }
@@ -115,7 +115,7 @@ std::uint64_t client_file_fingerprint(const std::string& path, const Environment
 
 std::set<std::string> files_named_by(const std::string& path, const Environment& environment) {
   const auto text = read_small_file(path);
-  const auto document = text.value ? parse_document(*text.value, path) : Document();
+  const auto document = text ? parse_document(*text, path) : Document();
   if (!document.root) return {};
   Reader reader(environment);
   Fingerprint walk(reader, NamedFiles::counted);

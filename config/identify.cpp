@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <expected>
 #include <system_error>
 
 #include "config/fingerprint.hpp"
@@ -15,9 +16,9 @@ namespace {
 Parsed<std::string> parse_folder(std::string_view text) {
   std::string path(text);
   const int folder = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return {{}, "cannot be read as a folder: " + std::generic_category().message(errno)};
+  if (folder < 0) return std::unexpected("cannot be read as a folder: " + std::generic_category().message(errno));
   close(folder);
-  return {std::move(path), {}};
+  return path;
 }
 
 void read_folder(Reader& reader, const YamlNode& node, std::vector<Word>& folders) {
@@ -65,7 +66,7 @@ void read_subjects(Reader& reader, const Entry& entry, const Source& source, Ide
 }  // namespace
 
 Parsed<std::string> parse_user_name(std::string_view text) {
-  if (text.starts_with('.')) return {{}, "must not begin with a dot"};
+  if (text.starts_with('.')) return std::unexpected("must not begin with a dot");
   return parse_name(text, 64);
 }
 

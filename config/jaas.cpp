@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/locale/utf.hpp>
+#include <expected>
 #include <iterator>
 
 namespace config {
@@ -101,25 +102,27 @@ bool is_control_flag(const std::string& word) {
 
 Parsed<JaasEntry> parse_jaas(std::string_view text) {
   constexpr std::size_t size_max = 256U << 10U;
-  if (text.size() > size_max) return {{}, "is larger than 256 KiB"};
+  if (text.size() > size_max) return std::unexpected("is larger than 256 KiB");
   Tokenizer tokens(text);
   const auto login_module = tokens.word();
   const auto flag = tokens.word();
   if (!login_module || !flag || !is_control_flag(*flag))
-    return {{}, "must begin with a login module and a flag, as in `PlainLoginModule required`"};
+    return std::unexpected("must begin with a login module and a flag, as in `PlainLoginModule required`");
   JaasEntry entry{*login_module, {}};
   for (int number = 1; !tokens.accept(';'); ++number) {
     if (tokens.at_end())
-      return {{}, "must end with a semicolon; end a line with a backslash to continue it, with no space behind that"};
+      return std::unexpected(
+          "must end with a semicolon; end a line with a backslash to continue it, with no space behind that");
     const auto name = tokens.word();
     const auto value = name && tokens.accept('=') ? tokens.word() : std::nullopt;
-    if (!value) return {{}, "has a malformed option " + std::to_string(number) + ": " + std::string(option_form)};
+    if (!value)
+      return std::unexpected("has a malformed option " + std::to_string(number) + ": " + std::string(option_form));
     entry.options[*name] = *value;
   }
   if (!tokens.at_end())
-    return {{},
-            "continues after its semicolon: a client has exactly one login module, and a comment needs its own line"};
-  return {std::move(entry), {}};
+    return std::unexpected(
+        "continues after its semicolon: a client has exactly one login module, and a comment needs its own line");
+  return entry;
 }
 
 }  // namespace config

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <expected>
 #include <functional>
 #include <limits>
 #include <memory>
@@ -99,7 +100,7 @@ std::optional<StateTopic> read_state(Reader& reader, const Entry* entry) {
   if (!entry) return state;
   if (entry->value->kind == YamlNode::Kind::text) {
     const auto text = reader.text(*entry->value);
-    if (text && parse_boolean(text->value).value == false) return std::nullopt;
+    if (text && parse_boolean(text->value) == false) return std::nullopt;
     if (text) reader.complain(entry->value->place, in_quotes(text->written) + " is neither off nor a mapping");
     return state;
   }
@@ -107,7 +108,7 @@ std::optional<StateTopic> read_state(Reader& reader, const Entry* entry) {
                         {"topic", "partitions", "replication_factor", "write_timeout", "producer_id_expiration"});
   section.read("topic", state.topic, [](std::string_view text) -> Parsed<std::string> {
     if (std::ranges::find(topics_of_brokers, text) != std::end(topics_of_brokers))
-      return {{}, "is a name that brokers keep for themselves: choose another one"};
+      return std::unexpected("is a name that brokers keep for themselves: choose another one");
     return parse_name(text, topic_size_max);
   });
   section.read("partitions", state.partitions, number_between(1, 10'000));
@@ -213,8 +214,8 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
       reader, root, start,
       {"version", "destination", "state", "sources", "mirrors", "merges", "switch", "admin", "log", "limits"});
   section.read_required("version", config.version, [](std::string_view text) -> Parsed<int> {
-    if (text == "1") return {1, {}};
-    return {{}, "is no version that this program knows: write 1"};
+    if (text == "1") return 1;
+    return std::unexpected("is no version that this program knows: write 1");
   });
   if (const Entry* entry = section.require("destination"))
     config.destination = read_destination(reader, *entry, "destination");

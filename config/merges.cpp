@@ -4,6 +4,7 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/regex.hpp>
+#include <expected>
 #include <map>
 #include <unordered_map>
 
@@ -178,13 +179,13 @@ const Cluster& readable_destination_of(const Config& config, const Merge& merge)
 
 Parsed<std::string> parse_merged_topic(std::string_view text) {
   if (text.empty()) return parse_not_empty(text);
-  if (text.starts_with("__")) return {{}, "begins with __, which is reserved for internal topics"};
+  if (text.starts_with("__")) return std::unexpected("begins with __, which is reserved for internal topics");
   const auto pattern = TopicTemplate::parse(text);
   const auto fixed = pattern ? pattern->prefix + pattern->suffix : std::string(text);
   if (fixed.find_first_of("{}") != std::string::npos)
-    return {{}, "has braces, which are allowed only around one {topic}, as in eu.{topic}"};
+    return std::unexpected("has braces, which are allowed only around one {topic}, as in eu.{topic}");
   auto parsed = parse_topic_part(pattern && !fixed.empty() ? pattern->name_for("t") : fixed);
-  if (parsed.value && !fixed.empty()) parsed.value = text;
+  if (parsed && !fixed.empty()) *parsed = text;
   return parsed;
 }
 
@@ -200,12 +201,12 @@ Parsed<std::string> parse_header_name(std::string_view text) {
   constexpr std::size_t size_max = 200;
   if (text.empty()) return parse_not_empty(text);
   if (text.size() > size_max || !std::ranges::all_of(text, [](char letter) { return letter > ' ' && letter <= '~'; }))
-    return {{}, "is not a header's name: use up to 200 ASCII characters without spaces, such as origin"};
+    return std::unexpected("is not a header's name: use up to 200 ASCII characters without spaces, such as origin");
   // A mistaken header name would stay in every merged record. So this refuses the likely mistakes: the next option
   // after a forgotten value, NAME=VALUE, and a boolean.
   if (text.starts_with('-') || text.contains('=') || text == "true" || text == "false" || text == "on" || text == "off")
-    return {{}, "must be the header's name alone, such as origin. Leave the setting out for no header"};
-  return {std::string(text), {}};
+    return std::unexpected("must be the header's name alone, such as origin. Leave the setting out for no header");
+  return std::string(text);
 }
 
 // It is stored between colons, commas and spaces.
@@ -213,14 +214,15 @@ Parsed<std::string> parse_source_id(std::string_view text) {
   static const boost::regex form(R"((?!--)[A-Za-z0-9._-]{1,64})");
   if (text.empty()) return parse_not_empty(text);
   if (!boost::regex_match(text.begin(), text.end(), form))
-    return {{}, "is not a source's id: use up to 64 letters, digits, dots, hyphens and underscores, such as eu-1"};
-  return {std::string(text), {}};
+    return std::unexpected(
+        "is not a source's id: use up to 64 letters, digits, dots, hyphens and underscores, such as eu-1");
+  return std::string(text);
 }
 
 Parsed<std::int32_t> parse_partition_count(std::string_view text) {
   auto parsed = parse_number(text, 1, 100'000);
-  if (!parsed.value) return {{}, std::move(parsed.problem)};
-  return {static_cast<std::int32_t>(*parsed.value), {}};
+  if (!parsed) return std::unexpected(std::move(parsed.error()));
+  return static_cast<std::int32_t>(*parsed);
 }
 
 Parsed<Chained> parse_chained(std::string_view text) {
@@ -237,13 +239,13 @@ Parsed<AlterTopics> parse_alter_topics(std::string_view text) {
 }
 
 Parsed<Start> parse_start(std::string_view text) {
-  if (boost::iequals(text, "earliest")) return {Start{Start::Kind::earliest}, {}};
-  if (boost::iequals(text, "latest")) return {Start{Start::Kind::latest}, {}};
+  if (boost::iequals(text, "earliest")) return Start{Start::Kind::earliest};
+  if (boost::iequals(text, "latest")) return Start{Start::Kind::latest};
   if (const auto time = parse_time(std::string(text)); time && time->count() >= 0)
-    return {Start{Start::Kind::time, time->count()}, {}};
-  return {{},
-          "is not a start: use earliest, latest, a day such as 2026-12-01, or a time with its zone such as "
-          "2026-12-01T08:00:00Z"};
+    return Start{Start::Kind::time, time->count()};
+  return std::unexpected(
+      "is not a start: use earliest, latest, a day such as 2026-12-01, or a time with its zone such as "
+      "2026-12-01T08:00:00Z");
 }
 
 }  // namespace config

@@ -2,6 +2,7 @@
 
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/regex.hpp>
+#include <expected>
 #include <set>
 
 #include "config/accepted.hpp"
@@ -17,8 +18,8 @@ namespace {
 Parsed<std::vector<std::string>> parse_pattern_list(std::string_view text) {
   auto patterns = split_list(text);
   for (const auto& pattern : patterns)
-    if (auto parsed = parse_pattern(pattern); !parsed.value) return {{}, std::move(parsed.problem)};
-  return {std::move(patterns), {}};
+    if (auto parsed = parse_pattern(pattern); !parsed) return std::unexpected(std::move(parsed.error()));
+  return patterns;
 }
 
 Parsed<std::string> parse_mirror_name(std::string_view text) {
@@ -148,7 +149,7 @@ std::vector<YamlNodePtr> items_of(Reader& reader, const Entry* list, const std::
 
 Parsed<std::string> parse_topic_part(std::string_view text) {
   constexpr std::size_t size_max = 200;
-  if (text.empty()) return {std::string(), {}};
+  if (text.empty()) return std::string();
   return parse_name(text, size_max);
 }
 
@@ -156,12 +157,13 @@ Parsed<std::string> parse_pattern(std::string_view text) {
   try {
     const boost::regex pattern{std::string(text)};
   } catch (const boost::regex_error&) {
-    if (text == "*") return {{}, "is not a regular expression: use '.*' to match all names"};
-    if (text.starts_with('*')) return {{}, "is not a regular expression: use '.*' instead of '*' to match any text"};
-    return {{}, "is not a regular expression"};
+    if (text == "*") return std::unexpected("is not a regular expression: use '.*' to match all names");
+    if (text.starts_with('*'))
+      return std::unexpected("is not a regular expression: use '.*' instead of '*' to match any text");
+    return std::unexpected("is not a regular expression");
   }
-  if (text.empty()) return {{}, "is empty"};
-  return {std::string(text), {}};
+  if (text.empty()) return std::unexpected("is empty");
+  return std::string(text);
 }
 
 Parsed<std::uint64_t> parse_rate(std::string_view text) {
@@ -178,19 +180,19 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
 }
 
 Parsed<bool> parse_follow_log_start(std::string_view text) {
-  if (auto parsed = parse_boolean(text); parsed.value) return parsed;
-  return {{}, "is not a value of follow_log_start: use on or off"};
+  if (auto parsed = parse_boolean(text)) return parsed;
+  return std::unexpected("is not a value of follow_log_start: use on or off");
 }
 
 Parsed<bool> parse_pipelining(std::string_view text) {
-  if (auto parsed = parse_boolean(text); parsed.value) return parsed;
-  return {{}, "is not a value of pipelining: use on or off"};
+  if (auto parsed = parse_boolean(text)) return parsed;
+  return std::unexpected("is not a value of pipelining: use on or off");
 }
 
 Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text) {
-  if (const auto is_on = parse_boolean(text).value) return {*is_on ? unbounded_hold : std::chrono::milliseconds(0), {}};
-  if (auto parsed = parse_duration(text, std::chrono::seconds(1), std::chrono::days(30)); parsed.value) return parsed;
-  return {{}, "is not a value of hold_offsets: use on, off, or a duration from 1s to 30d, such as 90m"};
+  if (const auto is_on = parse_boolean(text)) return *is_on ? unbounded_hold : std::chrono::milliseconds(0);
+  if (auto parsed = parse_duration(text, std::chrono::seconds(1), std::chrono::days(30))) return parsed;
+  return std::unexpected("is not a value of hold_offsets: use on, off, or a duration from 1s to 30d, such as 90m");
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {
@@ -199,18 +201,18 @@ Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {
 
 Parsed<std::int16_t> parse_replication_factor(std::string_view text) {
   auto parsed = parse_number(text, 1, INT16_MAX);
-  if (!parsed.value) return {{}, std::move(parsed.problem)};
-  return {static_cast<std::int16_t>(*parsed.value), {}};
+  if (!parsed) return std::unexpected(std::move(parsed.error()));
+  return static_cast<std::int16_t>(*parsed);
 }
 
 namespace {
 
 template <typename Choice>
 Parsed<Choice> parse_when(std::string_view text, const std::string& key) {
-  if (boost::iequals(text, "auto")) return {Choice::automatic, {}};
-  if (boost::iequals(text, "always")) return {Choice::always, {}};
-  if (boost::iequals(text, "never")) return {Choice::never, {}};
-  return {{}, "is not a value of " + key + ": use auto, always or never"};
+  if (boost::iequals(text, "auto")) return Choice::automatic;
+  if (boost::iequals(text, "always")) return Choice::always;
+  if (boost::iequals(text, "never")) return Choice::never;
+  return std::unexpected("is not a value of " + key + ": use auto, always or never");
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <boost/regex.hpp>
 #include <cerrno>
 #include <charconv>
+#include <expected>
 #include <filesystem>
 #include <limits>
 #include <span>
@@ -124,11 +125,11 @@ bool is_host_name(std::string_view host) {
 // `host` stands without brackets; `bracketed` says that it had them, as IPv6 addresses must and nothing else may.
 Parsed<std::string> parse_host(std::string_view text, bool bracketed) {
   const std::string host(text);
-  if (host.empty()) return {{}, "has an empty host"};
-  if (bracketed && !is_ipv6_address(host)) return {{}, "has no IPv6 address between its brackets"};
+  if (host.empty()) return std::unexpected("has an empty host");
+  if (bracketed && !is_ipv6_address(host)) return std::unexpected("has no IPv6 address between its brackets");
   if (!parse_ip_address(host) && !is_host_name(host))
-    return {{}, "has a host that is neither an IP address nor a host name"};
-  return {host, {}};
+    return std::unexpected("has a host that is neither an IP address nor a host name");
+  return host;
 }
 
 constexpr std::string_view wildcard_problem = "is a wildcard address: clients cannot connect to it";
@@ -141,65 +142,67 @@ bool is_same_word(std::string_view one, std::string_view other) {
 
 Parsed<bool> parse_boolean(std::string_view text) {
   for (const auto* word : {"on", "true", "yes"})
-    if (is_same_word(text, word)) return {true, {}};
+    if (is_same_word(text, word)) return true;
   for (const auto* word : {"off", "false", "no"})
-    if (is_same_word(text, word)) return {false, {}};
-  return {{}, "is not a boolean: use true or false"};
+    if (is_same_word(text, word)) return false;
+  return std::unexpected("is not a boolean: use true or false");
 }
 
 Parsed<std::int64_t> parse_number(std::string_view text, std::int64_t low, std::int64_t high) {
   const auto number = whole_number<std::int64_t>(text);
-  if (!number || *number < low || *number > high) return {{}, fmt::format("is no number from {} to {}", low, high)};
-  return {number, {}};
+  if (!number || *number < low || *number > high)
+    return std::unexpected(fmt::format("is no number from {} to {}", low, high));
+  return *number;
 }
 
 Parsed<std::chrono::milliseconds> parse_duration(std::string_view text, std::chrono::milliseconds low,
                                                  std::chrono::milliseconds high) {
   const auto count = quantity(text, duration_units);
-  if (!count) return {{}, "is no duration: a number with ms, s, m, h or d, as in 250ms or 10s"};
+  if (!count) return std::unexpected("is no duration: a number with ms, s, m, h or d, as in 250ms or 10s");
   const auto problem =
       within(*count, static_cast<std::uint64_t>(low.count()), static_cast<std::uint64_t>(high.count()), duration_units);
-  if (problem) return {{}, *problem};
-  return {std::chrono::milliseconds(static_cast<std::int64_t>(*count)), {}};
+  if (problem) return std::unexpected(*problem);
+  return std::chrono::milliseconds(static_cast<std::int64_t>(*count));
 }
 
 Parsed<std::uint64_t> parse_size(std::string_view text, std::uint64_t low, std::uint64_t high) {
   const auto size = quantity(text, size_units);
-  if (!size) return {{}, "is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB"};
-  if (const auto problem = within(*size, low, high, size_units)) return {{}, *problem};
-  return {size, {}};
+  if (!size)
+    return std::unexpected("is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB");
+  if (const auto problem = within(*size, low, high, size_units)) return std::unexpected(*problem);
+  return *size;
 }
 
 Parsed<std::uint32_t> parse_region(std::string_view text) {
   const bool hexadecimal = text.starts_with("0x") || text.starts_with("0X");
   const auto region = hexadecimal ? whole_number<std::uint32_t>(text.substr(2), 16) : whole_number<std::uint32_t>(text);
-  if (!region) return {{}, "is no region: a number from 0 to 4294967295, or hexadecimal with 0x"};
-  return {region, {}};
+  if (!region) return std::unexpected("is no region: a number from 0 to 4294967295, or hexadecimal with 0x");
+  return *region;
 }
 
 Parsed<std::uint16_t> parse_port(std::string_view text) {
   const auto port = whole_number<std::uint16_t>(text);
-  if (!port || *port == 0) return {{}, "is no port from 1 to 65535"};
-  return {port, {}};
+  if (!port || *port == 0) return std::unexpected("is no port from 1 to 65535");
+  return *port;
 }
 
 Parsed<HostPort> parse_host_port(std::string_view text) {
-  if (text.find("://") != std::string_view::npos) return {{}, "has a scheme: write only host:port"};
+  if (text.find("://") != std::string_view::npos) return std::unexpected("has a scheme: write only host:port");
   const bool bracketed = text.starts_with('[');
   std::size_t host_end = text.find(bracketed ? ']' : ':');
-  if (bracketed && host_end == std::string_view::npos) return {{}, "has no closing bracket"};
+  if (bracketed && host_end == std::string_view::npos) return std::unexpected("has no closing bracket");
   if (!bracketed && host_end != text.rfind(':')) {
-    return {{}, "has more than one colon: an IPv6 address stands in brackets, as in \"[::1]:9092\""};
+    return std::unexpected("has more than one colon: an IPv6 address stands in brackets, as in \"[::1]:9092\"");
   }
   const std::string_view host = text.substr(bracketed ? 1 : 0, bracketed ? host_end - 1 : host_end);
   if (bracketed) ++host_end;
-  if (host_end >= text.size() || text[host_end] != ':') return {{}, "has no port: expected host:port"};
+  if (host_end >= text.size() || text[host_end] != ':') return std::unexpected("has no port: expected host:port");
 
   auto parsed_host = parse_host(host, bracketed);
-  if (!parsed_host.value) return {{}, std::move(parsed_host.problem)};
+  if (!parsed_host) return std::unexpected(std::move(parsed_host.error()));
   const auto port = parse_port(text.substr(host_end + 1));
-  if (!port.value) return {{}, "has no port from 1 to 65535 after its colon"};
-  return {HostPort{std::move(*parsed_host.value), *port.value}, {}};
+  if (!port) return std::unexpected("has no port from 1 to 65535 after its colon");
+  return HostPort{std::move(*parsed_host), *port};
 }
 
 Parsed<BootstrapServer> parse_bootstrap_server(std::string_view text) {
@@ -207,41 +210,42 @@ Parsed<BootstrapServer> parse_bootstrap_server(std::string_view text) {
   if (const auto end = text.find("://"); end != std::string_view::npos) {
     scheme = boost::to_upper_copy(std::string(text.substr(0, end)));
     if (scheme != "PLAINTEXT" && scheme != "SSL" && scheme != "SASL_PLAINTEXT" && scheme != "SASL_SSL")
-      return {{}, "has a scheme that is no value of security.protocol: write only host:port"};
+      return std::unexpected("has a scheme that is no value of security.protocol: write only host:port");
     text.remove_prefix(end + 3);
   }
   auto address = parse_host_port(text);
-  if (!address.value) return {{}, std::move(address.problem)};
-  return {BootstrapServer{std::move(*address.value), std::move(scheme)}, {}};
+  if (!address) return std::unexpected(std::move(address.error()));
+  return BootstrapServer{std::move(*address), std::move(scheme)};
 }
 
 Parsed<HostPort> parse_advertised_address(std::string_view text) {
   auto parsed = parse_host_port(text);
-  if (parsed.value && is_wildcard(parsed.value->host)) return {{}, std::string(wildcard_problem)};
+  if (parsed && is_wildcard(parsed->host)) return std::unexpected(std::string(wildcard_problem));
   return parsed;
 }
 
 Parsed<std::string> parse_advertised_host(std::string_view text) {
   const bool bracketed = text.starts_with('[') && text.ends_with(']');
   const std::string_view inner = bracketed ? text.substr(1, text.size() - 2) : text;
-  if (!bracketed && parse_host_port(text).value)
-    return {{}, "must be a host alone: the ports follow from first_port. For one shared port, put {node} in the name"};
+  if (!bracketed && parse_host_port(text))
+    return std::unexpected(
+        "must be a host alone: the ports follow from first_port. For one shared port, put {node} in the name");
   auto parsed = parse_host(inner, bracketed || is_ipv6_address(inner));
-  if (parsed.value && is_wildcard(*parsed.value)) return {{}, std::string(wildcard_problem)};
+  if (parsed && is_wildcard(*parsed)) return std::unexpected(std::string(wildcard_problem));
   return parsed;
 }
 
 Parsed<std::string> parse_not_empty(std::string_view text) {
-  if (text.empty()) return {{}, "is empty"};
-  return {std::string(text), {}};
+  if (text.empty()) return std::unexpected("is empty");
+  return std::string(text);
 }
 
 Parsed<std::string> parse_name(std::string_view text, std::size_t size_max) {
   const auto good = [](char c) { return is_letter(c) || is_digit(c) || c == '.' || c == '_' || c == '-'; };
   if (text.empty() || text.size() > size_max || !std::ranges::all_of(text, good)) {
-    return {{}, fmt::format("is no name: 1 to {} letters, digits, '.', '_' or '-'", size_max)};
+    return std::unexpected(fmt::format("is no name: 1 to {} letters, digits, '.', '_' or '-'", size_max));
   }
-  return {std::string(text), {}};
+  return std::string(text);
 }
 
 std::string unreadable_file_problem(int error) {
@@ -251,11 +255,11 @@ std::string unreadable_file_problem(int error) {
 
 Parsed<std::string> parse_readable_file(std::string_view text) {
   std::string path(text);
-  if (path.empty()) return {{}, "is empty"};
+  if (path.empty()) return std::unexpected("is empty");
   std::error_code ignored;  // access() below reports the same
-  if (std::filesystem::is_directory(path, ignored)) return {{}, "cannot be read: it is a directory"};
-  if (access(path.c_str(), R_OK) != 0) return {{}, unreadable_file_problem(errno)};
-  return {std::move(path), {}};
+  if (std::filesystem::is_directory(path, ignored)) return std::unexpected("cannot be read: it is a directory");
+  if (access(path.c_str(), R_OK) != 0) return std::unexpected(unreadable_file_problem(errno));
+  return path;
 }
 
 }  // namespace config

@@ -2,8 +2,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <initializer_list>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,12 +17,7 @@ inline constexpr std::int64_t connections_max = 10'000'000;  // that a limit can
 // A value, or what is wrong with the text: a phrase to follow it, as in "'kafka' has no port". The phrase never holds
 // the text itself, which may be secret.
 template <class T>
-struct Parsed {
-  using value_type = T;
-
-  std::optional<T> value;
-  std::string problem;
-};
+using Parsed = std::expected<T, std::string>;
 
 // The problem of a file that failed with this `errno`. A refusal names the user, which in a container or a service is
 // not the one who wrote the file.
@@ -56,11 +51,11 @@ template <class T>
 Parsed<T> parse_choice(std::string_view text, std::initializer_list<std::pair<std::string_view, T>> choices) {
   std::string names;
   for (const auto& [name, value] : choices) {
-    if (is_same_word(name, text)) return {value, {}};
+    if (is_same_word(name, text)) return value;
     names += names.empty() ? "" : ", ";
     names += name;
   }
-  return {{}, "is none of " + names};
+  return std::unexpected("is none of " + names);
 }
 
 }  // namespace config

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/locale/utf.hpp>
 #include <charconv>
+#include <expected>
 #include <iterator>
 #include <sstream>
 
@@ -113,13 +114,13 @@ class Lines {
 }  // namespace
 
 Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVerbatim& is_verbatim) {
-  if (text.size() > properties_size_max) return {{}, "is larger than 1 MiB"};
-  if (text.contains('\0')) return {{}, "is UTF-16 or binary: save it as UTF-8"};
+  if (text.size() > properties_size_max) return std::unexpected("is larger than 1 MiB");
+  if (text.contains('\0')) return std::unexpected("is UTF-16 or binary: save it as UTF-8");
   std::vector<Property> properties;
   for (Lines lines(without_byte_order_mark(text)); !lines.empty();) {
     const auto line = lines.take();
     if (line.empty() || line[0] == '#' || line[0] == '!' || line == "\\") continue;
-    if (properties.size() == properties_count_max) return {{}, "has more than 10000 properties"};
+    if (properties.size() == properties_count_max) return std::unexpected("has more than 10000 properties");
     const int number = lines.number();
     auto property = split(line);
     if (property.is_simple && is_verbatim && is_verbatim(property.key)) {
@@ -130,13 +131,12 @@ Parsed<std::vector<Property>> parse_properties(std::string_view text, const IsVe
       if (is_continued(line)) property.is_simple = false;
     }
     if (find_invalid_utf8(property.key + '=' + property.written) != std::string::npos)
-      return {{},
-              "has ISO 8859-1 or another encoding in line " + std::to_string(number) +
-                  R"(: save it as UTF-8, or use Java's \uXXXX)"};
+      return std::unexpected("has ISO 8859-1 or another encoding in line " + std::to_string(number) +
+                             R"(: save it as UTF-8, or use Java's \uXXXX)");
     property.line = number;
     properties.push_back(std::move(property));
   }
-  return {std::move(properties), {}};
+  return properties;
 }
 
 std::string trim_value(std::string_view text) {

@@ -67,10 +67,10 @@ class Reader {
     auto source = text(node);
     if (!source) return result;
     auto parsed = parse(std::string_view(source->value));
-    if (parsed.value) {
-      result = Read<Value>{std::move(*parsed.value), std::move(*source)};
+    if (parsed) {
+      result = Read<Value>{std::move(*parsed), std::move(*source)};
     } else {
-      complain(node.place, in_quotes(source->written) + " " + parsed.problem);
+      complain(node.place, in_quotes(source->written) + " " + parsed.error());
     }
     return result;
   }

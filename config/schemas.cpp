@@ -2,6 +2,7 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/regex.hpp>
+#include <expected>
 
 #include "config/mirrors.hpp"
 
@@ -11,13 +12,14 @@ Parsed<std::string> parse_registry_url(std::string_view text) {
   static const boost::regex form(R"((https?)(://(?:[\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:/[\w.~%:+-]+)*)/*)",
                                  boost::regex::icase);
   if (text.contains('@'))
-    return {{}, "must not have a user or password: set basic.auth.user.info in the cluster's client properties"};
-  if (text.contains(',')) return {{}, "must be one URL, not a list: use a load balancer's"};
+    return std::unexpected(
+        "must not have a user or password: set basic.auth.user.info in the cluster's client properties");
+  if (text.contains(',')) return std::unexpected("must be one URL, not a list: use a load balancer's");
   const std::string url(text);
   boost::smatch parts;
-  if (!boost::regex_match(url, parts, form) || (parts[3].matched && !parse_port(parts[3].str()).value))
-    return {{}, "must be a URL such as https://registry:8081"};
-  return {boost::to_lower_copy(parts[1].str()) + parts[2].str(), {}};
+  if (!boost::regex_match(url, parts, form) || (parts[3].matched && !parse_port(parts[3].str())))
+    return std::unexpected("must be a URL such as https://registry:8081");
+  return boost::to_lower_copy(parts[1].str()) + parts[2].str();
 }
 
 void read_schema_registry(Reader& reader, const Section& section, RegistryKey key, Cluster& cluster) {
@@ -28,10 +30,10 @@ void read_schema_registry(Reader& reader, const Section& section, RegistryKey ke
   const auto text = entry ? reader.text(*entry->value) : std::nullopt;
   if (!text) return;
   const auto parsed = parse_registry_url(text->value);
-  if (parsed.value)
-    cluster.schema_registry = *parsed.value;
+  if (parsed)
+    cluster.schema_registry = *parsed;
   else
-    reader.complain(text->place, "'schema_registry' " + parsed.problem);
+    reader.complain(text->place, "'schema_registry' " + parsed.error());
 }
 
 void read_schema_settings(Reader& reader, const Section& section, const Cluster& destination, Merge& merge) {

@@ -7,6 +7,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/regex.hpp>
 #include <deque>
+#include <expected>
 #include <map>
 #include <tuple>
 
@@ -24,14 +25,15 @@ Parsed<HostPort> parse_node_names(std::string_view text) {
   const auto pattern = boost::to_lower_copy(std::string(text));
   const auto example = boost::replace_first_copy(pattern, node_placeholder, "0");
   if (example.find_first_of("{}") != std::string::npos)
-    return {{}, "has braces, which are allowed only around one {node}, as in eu-{node}.hub.example"};
+    return std::unexpected("has braces, which are allowed only around one {node}, as in eu-{node}.hub.example");
   if (boost::regex_search(pattern, digit_beside))
-    return {{}, "has a digit beside {node}, so the node's ID cannot be told from it: put a hyphen between them"};
+    return std::unexpected(
+        "has a digit beside {node}, so the node's ID cannot be told from it: put a hyphen between them");
   const auto colon = pattern.find(':');
   auto parsed = parse_host_port(colon == std::string::npos ? example + ":1" : example);
-  if (!parsed.value) return parsed;
-  if (parse_ip_address(parsed.value->host)) return {{}, "is an IP address, for which clients send no server name"};
-  return {HostPort{pattern.substr(0, colon), colon == std::string::npos ? std::uint16_t{0} : parsed.value->port}, {}};
+  if (!parsed) return parsed;
+  if (parse_ip_address(parsed->host)) return std::unexpected("is an IP address, for which clients send no server name");
+  return HostPort{pattern.substr(0, colon), colon == std::string::npos ? std::uint16_t{0} : parsed->port};
 }
 
 struct ServedName {

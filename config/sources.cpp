@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <expected>
 #include <limits>
 #include <map>
 
@@ -91,16 +92,15 @@ void read_node_map(Reader& reader, const Entry& entry, Source& source, Ports& po
   }
   for (const Entry& each : section.entries()) {
     const auto node_id = parse_node_id(each.key->text);
-    if (!node_id.value) reader.complain(each.key->place, "a key of 'map' " + node_id.problem);
+    if (!node_id) reader.complain(each.key->place, "a key of 'map' " + node_id.error());
     auto node = read_mapped_node(reader, each);
-    if (!node_id.value || !node) continue;
+    if (!node_id || !node) continue;
 
     const int port = node->value.listen_port;
     ports.add({source.listen.host, port, port, node->value.advertise.host, node->value.advertise.port,
-               fmt::format("node {}'s {}", *node_id.value, in_quotes(node->text.written)), node->text.place});
-    const bool is_new =
-        source.nodes.map.emplace(static_cast<std::int32_t>(*node_id.value), std::move(node->value)).second;
-    if (!is_new) reader.complain(each.key->place, fmt::format("node {} is mapped twice", *node_id.value));
+               fmt::format("node {}'s {}", *node_id, in_quotes(node->text.written)), node->text.place});
+    const bool is_new = source.nodes.map.emplace(static_cast<std::int32_t>(*node_id), std::move(node->value)).second;
+    if (!is_new) reader.complain(each.key->place, fmt::format("node {} is mapped twice", *node_id));
   }
 }
 
@@ -130,18 +130,18 @@ bool read_nodes(Reader& reader, const Entry& entry, Source& source, Ports& ports
 Parsed<Network> parse_network(std::string_view text) {
   const auto slash = text.find('/');
   const auto address = parse_ip_address(std::string(text.substr(0, slash)));
-  if (!address) return {{}, "is no IP address or network: write one like 10.1.2.3, 10.1.0.0/16 or fd00::/8"};
+  if (!address) return std::unexpected("is no IP address or network: write one like 10.1.2.3, 10.1.0.0/16 or fd00::/8");
   const bool is_ipv4 = text.find(':') == std::string_view::npos;
   const int bits = is_ipv4 ? 32 : 128;
   Network network{*address, 128};
-  if (slash == std::string_view::npos) return {network, {}};
+  if (slash == std::string_view::npos) return network;
   const auto prefix = parse_number(text.substr(slash + 1), 0, bits);
-  if (!prefix.value) return {{}, fmt::format("has no prefix from 0 to {} behind its slash", bits)};
-  network.prefix = static_cast<int>(*prefix.value) + 128 - bits;
+  if (!prefix) return std::unexpected(fmt::format("has no prefix from 0 to {} behind its slash", bits));
+  network.prefix = static_cast<int>(*prefix) + 128 - bits;
   static const Network ipv4 = {*parse_ip_address("0.0.0.0"), ipv4_prefix};
   if (network.prefix < ipv4_prefix && ipv4.contains(*address))
-    return {{}, "is an IPv4 network written as one of IPv6: write it like 10.1.0.0/16"};
-  return {network, {}};
+    return std::unexpected("is an IPv4 network written as one of IPv6: write it like 10.1.0.0/16");
+  return network;
 }
 
 std::vector<Network> read_networks(Reader& reader, const Section& section, std::string_view key) {

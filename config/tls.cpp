@@ -1,6 +1,7 @@
 #include "config/tls.hpp"
 
 #include <cstdio>
+#include <expected>
 #include <memory>
 
 namespace config {
@@ -10,14 +11,14 @@ namespace {
 // The first line of a file, as `openssl -passin file:` takes it.
 Parsed<std::string> parse_password_file(std::string_view text) {
   auto path = parse_readable_file(text);
-  if (!path.value) return path;
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.value->c_str(), "rb"), std::fclose);
+  if (!path) return path;
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path->c_str(), "rb"), std::fclose);
   constexpr std::size_t size_max = 1024;  // OpenSSL takes no longer ones
   std::string line(size_max, '\0');
   line.resize(file ? std::fread(line.data(), 1, line.size(), file.get()) : 0);
   line.resize(std::min(line.size(), line.find_first_of("\r\n")));
-  if (line.empty()) return {{}, "has no password in its first line"};
-  return {std::move(line), {}};
+  if (line.empty()) return std::unexpected("has no password in its first line");
+  return line;
 }
 
 void read_certificate(Reader& reader, const Section& section, Certificate& certificate) {
@@ -49,9 +50,9 @@ void read_terms(Reader& reader, const Section& section, TlsTerms& terms) {
 Parsed<std::string> parse_server_name(std::string_view text) {
   constexpr std::size_t host_name_size_max = 253;
   const auto host = text.starts_with("*.") ? text.substr(2) : text;
-  if (auto name = parse_name(host, host_name_size_max); !name.problem.empty())
-    return {{}, "is no host name: write one like mirrorpid.example or *.mirrorpid.example"};
-  return {std::string(text), {}};
+  if (!parse_name(host, host_name_size_max))
+    return std::unexpected("is no host name: write one like mirrorpid.example or *.mirrorpid.example");
+  return std::string(text);
 }
 
 }  // namespace

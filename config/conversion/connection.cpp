@@ -35,7 +35,7 @@ bool is_environment_name(std::string_view name) {
 
 bool is_property_name(std::string_view key) {
   constexpr std::size_t size_max = 200;
-  return parse_name(key, size_max).value.has_value();
+  return parse_name(key, size_max).has_value();
 }
 
 class ConnectionConverter {
@@ -97,8 +97,8 @@ class ConnectionConverter {
       }
       literal += server.substr(end);
       if (literal.find_first_of("${") != std::string::npos) return setting.refuse(placeholder_reason);
-      if (const auto address = parse_host_port(server); end == 0 && !address.value)
-        return setting.refuse("An address " + address.problem + ".");
+      if (const auto address = parse_host_port(server); end == 0 && !address)
+        return setting.refuse("An address " + address.error() + ".");
       if (std::ranges::any_of(literal, [](unsigned char c) { return c <= ' ' || c > '~'; }))
         return setting.refuse("An address has a space or a character that is not ASCII.");
       if (end > 0) ledger_.note("An address is read from an environment variable, which mirrorpid needs too.");

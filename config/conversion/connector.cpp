@@ -33,7 +33,7 @@ Setting* Connector::first_of(std::initializer_list<std::string> keys) const {
 }
 
 std::string cluster_name_problem(std::string_view alias) {
-  if (parse_source_id(alias).value && alias != "." && alias != "..") return "";
+  if (parse_source_id(alias) && alias != "." && alias != "..") return "";
   return "A cluster's alias must have 1 to 64 letters, digits, dots, hyphens or underscores, because it names a job or "
          "a folder.";
 }

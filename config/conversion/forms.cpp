@@ -120,9 +120,9 @@ void read_documents(std::string_view text, const std::string& file_name, Reading
 
 void read_properties(const InputFile& input, Reading& reading) {
   const auto properties = parse_properties(input.text);
-  if (!properties.value) throw UnreadableInput{{{{input.name, 0, 0}, properties.problem}}};
+  if (!properties) throw UnreadableInput{{{{input.name, 0, 0}, properties.error()}}};
   Field file;
-  for (const auto& property : *properties.value) {
+  for (const auto& property : *properties) {
     const Place place{input.name, property.line, 1};
     if (property.has_malformed_escape)
       throw UnreadableInput{

@@ -100,9 +100,9 @@ class FlowConverter {
       return ledger_.add_unwritten(source_.declaration->place, "replication.factor").ignore(otherwise);
     if (!factor->expect_literal()) return;
     if (factor->value == "-1") return factor->ignore(otherwise);
-    job_.replication_factor = parse_replication_factor(factor->value).value;
-    if (!job_.replication_factor)
-      return factor->refuse("The value is neither -1 nor a number from 1 to 32767. Correct it.");
+    const auto parsed = parse_replication_factor(factor->value);
+    if (!parsed) return factor->refuse("The value is neither -1 nor a number from 1 to 32767. Correct it.");
+    job_.replication_factor = *parsed;
     factor->carry("It becomes `replication_factor`.");
   }
 
@@ -192,8 +192,7 @@ class FlowConverter {
       job_.offsets.connector = source_.name;
     auto* topic = source_.find("offsets.storage.topic");
     if (topic == nullptr || !topic->expect_literal()) return;
-    if (!parse_name(topic->value, name_size_max).value)
-      return topic->refuse("The value is not a topic's name. Correct it.");
+    if (!parse_name(topic->value, name_size_max)) return topic->refuse("The value is not a topic's name. Correct it.");
     job_.offsets.topic = topic->value;
     topic->carry("The next steps import the offsets from this topic.");
   }

@@ -54,8 +54,8 @@ std::vector<std::string> convert_patterns(Setting& setting) {
           fmt::format("Item {} has a line break or a control character. Separate items with commas.", i + 1));
     if (const auto construct = unportable_construct(items[i], i + 1 == items.size()); !construct.empty())
       return refused(fmt::format("Item {} has {}, which is not converted. Rewrite it.", i + 1, construct));
-    if (const auto parsed = parse_pattern(items[i]); !parsed.value)
-      return refused(fmt::format("Item {} {}. Every comma ends an item.", i + 1, parsed.problem));
+    if (const auto parsed = parse_pattern(items[i]); !parsed)
+      return refused(fmt::format("Item {} {}. Every comma ends an item.", i + 1, parsed.error()));
   }
   return items;
 }
@@ -70,7 +70,7 @@ Setting& setting_or_default(const Connector& connector, std::initializer_list<st
 // A value that becomes a part of topics' names. Empty after a refusal.
 std::string name_part(Setting& setting) {
   if (!setting.expect_literal()) return "";
-  if (parse_topic_part(setting.value).value) return setting.value;
+  if (parse_topic_part(setting.value)) return setting.value;
   setting.refuse("The value must be empty, or have up to 200 letters, digits, dots, hyphens and underscores.");
   return "";
 }
@@ -124,8 +124,8 @@ TopicSelection convert_topics(const Connector& source, Ledger& ledger) {
   TopicSelection selection;
   selection.alias = name_part(source_alias);
   if (!is_identity) selection.prefix = selection.alias + separator;
-  if (const auto into = parse_merged_topic(selection.prefix + "{topic}"); !into.value)
-    source_alias.refuse("The prefix that it makes " + into.problem + ".");
+  if (const auto into = parse_merged_topic(selection.prefix + "{topic}"); !into)
+    source_alias.refuse("The prefix that it makes " + into.error() + ".");
   source_alias.carry("It names the source.");
   target_alias.carry("It names the destination.");
   separator_setting.carry(is_identity ? "It is a part of the internal topics' names." : "It ends the prefix.");
@@ -183,8 +183,7 @@ std::vector<std::string> convert_groups(const Connector& checkpoint, Ledger& led
   // No job has a key for the groups to leave out.
   if (!patterns.empty() && !excluded.empty()) {
     patterns = {fmt::format("(?!(?:{})$)(?:{})", fmt::join(excluded, "|"), fmt::join(patterns, "|"))};
-    if (!parse_pattern(patterns.front()).value)
-      groups.refuse("It cannot be joined with the excluded groups. Simplify it.");
+    if (!parse_pattern(patterns.front())) groups.refuse("It cannot be joined with the excluded groups. Simplify it.");
   }
   groups.carry("It becomes `groups`.");
   exclude.carry("It becomes a negative lookahead in `groups`.");

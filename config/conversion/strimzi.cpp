@@ -46,7 +46,7 @@ class ClusterKeys {
       return "";
     }
     if (field.setting->expect_literal() &&
-        (!parse_name(field.text(), size_max).value || field.text() == "." || field.text() == ".."))
+        (!parse_name(field.text(), size_max) || field.text() == "." || field.text() == ".."))
       field.setting->refuse("The value is not the name of a Secret or of its entry.");
     parts.push_back(field.setting);
     return field.text();
@@ -187,8 +187,7 @@ void check_workers_cluster(const Connector& connector, const Field& connect_clus
 // resource does not tell its operator's version.
 void report_second_alias(const Field& config, const std::string& side, const std::string& of_cluster, Ledger& ledger) {
   const auto& own = config[side + ".cluster.alias"];
-  if (!own || own.text() == of_cluster || !parse_topic_part(own.text()).value ||
-      !cluster_name_problem(of_cluster).empty())
+  if (!own || own.text() == of_cluster || !parse_topic_part(own.text()) || !cluster_name_problem(of_cluster).empty())
     return;
   own.setting->lose("The job uses it, but Strimzi up to 0.48 has used the cluster's alias. The notes name both.");
   ledger.note(fmt::format(

@@ -4,6 +4,7 @@
 
 #include <boost/algorithm/hex.hpp>
 #include <cstdio>
+#include <expected>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -31,8 +32,8 @@ ClientFile parse(const std::string& text) {
       {"/s/file", "p=old\np = from\\u0020file"}, {"/s/p", "whole\n"}, {"/s/big", std::string(600'000, 'x')}};
   return parse_client_file(text, "c", environment({{"P", "${env:P}"}}),
                            [&](const std::string& path) -> Parsed<std::string> {
-                             if (!files.contains(path)) return {{}, "cannot be read"};
-                             return {files.at(path), {}};
+                             if (!files.contains(path)) return std::unexpected("cannot be read");
+                             return files.at(path);
                            });
 }
 
@@ -58,7 +59,7 @@ TEST_CASE("the properties parser agrees with java.util.Properties on generated f
     std::istringstream words(line);
     std::string file;
     words >> file;
-    const auto properties = parse_properties(decode(file)).value.value();
+    const auto properties = parse_properties(decode(file)).value();
     REQUIRE(std::ranges::any_of(properties, &Property::has_malformed_escape) == line.ends_with("malformed"));
     if (line.ends_with("malformed")) continue;
     Values expected, actual;
@@ -84,7 +85,7 @@ TEST_CASE("a client file is UTF-8, except in its comments") {
 
 TEST_CASE("directories and oversized client files are errors") {
   CHECK(lines(read_client_file("/", environment()).problems) == Lines{"/: cannot be read: Is a directory"});
-  CHECK(read_small_file("/dev/zero").problem == "is larger than 1 MiB");
+  CHECK(read_small_file("/dev/zero").error_or("") == "is larger than 1 MiB");
   std::string many;
   for (std::size_t i = 0; i <= properties_count_max; ++i) many += "a\n";
   CHECK(lines(parse(many).problems) == Lines{"c: has more than 10000 properties"});
@@ -130,8 +131,7 @@ TEST_CASE("a variable that cannot be resolved is an error at its line") {
 }
 
 TEST_CASE("JAAS options may be quoted or bare, with escapes and comments") {
-  const auto entry =
-      parse_jaas(R"(a.B REQUIRED /* c */ a = "x\"\\;//" b='"\101\t' c=$d-e_1 d="" ; // end)").value.value();
+  const auto entry = parse_jaas(R"(a.B REQUIRED /* c */ a = "x\"\\;//" b='"\101\t' c=$d-e_1 d="" ; // end)").value();
   CHECK(entry.module == "a.B");
   CHECK(entry.options == Values{{"a", "x\"\\;//"}, {"b", "\"A\t"}, {"c", "$d-e_1"}, {"d", ""}});
 }
@@ -140,8 +140,8 @@ TEST_CASE("an error in a JAAS entry does not quote it") {
   for (const auto* text : {"", "sesame", "M sesame;", "M required sesame;", "M required p=\"sesame;",
                            "M required p=sesame", "M required; sesame required;"}) {
     const auto entry = parse_jaas(text);
-    CHECK_FALSE(entry.value);
-    CHECK(!entry.problem.contains("sesame"));
+    REQUIRE_FALSE(entry);
+    CHECK(!entry.error().contains("sesame"));
   }
 }
 

@@ -190,9 +190,9 @@ TEST_CASE("a start is a day in UTC, or a time with its zone") {
       {"2026-12-01 08:00:00.25+02:00", midnight + 6 * hour + 250},
       {"2026-12-01t00:00:00-0100", midnight + hour},
   }));
-  CHECK(parse_start(text).value.value().timestamp == timestamp);
+  CHECK(parse_start(text).value().timestamp == timestamp);
   for (const auto* wrong : {"", "now", "2026-02-30", "2026-12-01T08:00", "2026-12-01T24:00Z", "1969-12-31"})
-    CHECK_FALSE(parse_start(wrong).value);
+    CHECK_FALSE(parse_start(wrong));
 }
 
 }  // namespace config::test

@@ -28,9 +28,8 @@ TEST_CASE("values with one meaning are read as people type them") {
 TEST_CASE("a time needs its year first and its zone") {
   for (const auto* text :
        {"2026.12.1", "2026-12-01 UTC", "2026/12/01 0:00 UTC", "2026-12-01 01:00:00 +0100", "2026-12-01T02:00+02"})
-    CHECK(parse_start(text).value.value().timestamp == 1'796'083'200'000);
-  for (const auto* text : {"01/12/2026", "26-12-01", "2026/12/01 08:00", "2026/13/01"})
-    CHECK_FALSE(parse_start(text).value);
+    CHECK(parse_start(text).value().timestamp == 1'796'083'200'000);
+  for (const auto* text : {"01/12/2026", "26-12-01", "2026/12/01 08:00", "2026/13/01"}) CHECK_FALSE(parse_start(text));
 }
 
 TEST_CASE("a listener does not forward in plaintext to an address with the scheme SSL") {

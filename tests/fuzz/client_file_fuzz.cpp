@@ -7,7 +7,7 @@ namespace fuzz {
 void client_file(Input input) {
   const std::string_view text(reinterpret_cast<const char*>(input.data()), input.size());
   const auto environment = [](std::string_view) { return std::optional<std::string>(); };
-  const auto read_file = [&](const std::string&) { return config::Parsed<std::string>{std::string(text), {}}; };
+  const auto read_file = [&](const std::string&) { return config::Parsed<std::string>(text); };
   const auto file = config::parse_client_file(text, "fuzz", environment, read_file);
   int line = 0;
   for (const auto& property : file.properties) {

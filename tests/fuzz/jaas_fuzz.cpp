@@ -7,7 +7,7 @@ namespace fuzz {
 void jaas(Input input) {
   const std::string_view text(reinterpret_cast<const char*>(input.data()), input.size());
   const auto entry = config::parse_jaas(text);
-  require(entry.value.has_value() == entry.problem.empty(), "there is either an entry or a problem");
+  require(entry || !entry.error().empty(), "a refusal says what is wrong");
   const auto password = text.substr(0, 1000);
   std::string quoted;
   for (const char c : password) {
@@ -15,7 +15,7 @@ void jaas(Input input) {
     quoted += c;
   }
   const auto parsed = config::parse_jaas("M required p=\"" + quoted + "\";");
-  require(parsed.value && parsed.value->options.at("p") == password, "a quoted password is read back");
+  require(parsed && parsed->options.at("p") == password, "a quoted password is read back");
 }
 
 }  // namespace fuzz

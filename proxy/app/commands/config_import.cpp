@@ -64,11 +64,11 @@ int import_config(const ConfigImportCommand& command) {
   std::vector<config::conversion::InputFile> inputs;
   for (const auto& path : command.files) {
     auto text = config::read_file_start(path, config::conversion::input_size_max);  // convert() refuses more
-    if (!text.value) {
-      complain(path + " " + text.problem);
+    if (!text) {
+      complain(path + " " + text.error());
       return exit_usage;
     }
-    inputs.push_back({path, std::move(*text.value)});
+    inputs.push_back({path, std::move(*text)});
   }
   const auto result = config::conversion::convert(inputs, command.choices);
   for (const auto& problem : result.unreadable) complain(to_string(problem));

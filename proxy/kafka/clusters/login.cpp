@@ -90,8 +90,8 @@ Failure explain_tls_failure(Failure failure, const TlsSettingNames& settings) {
 
 Result<Token> read_token(const std::string& file) {
   const auto content = config::read_small_file(file);
-  auto text = config::trim_value(content.value.value_or(""));
-  if (text.empty()) return failure("the token file '{}' {}", file, content.value ? "is empty" : content.problem);
+  auto text = config::trim_value(content.value_or(""));
+  if (text.empty()) return failure("the token file '{}' {}", file, content ? "is empty" : content.error());
   return parse_token(std::move(text));
 }
 

@@ -43,7 +43,7 @@ MockCluster::MockCluster(int brokers) {
   client_.reset(rd_kafka_new(RD_KAFKA_PRODUCER, conf, nullptr, 0));
   cluster_.reset(rd_kafka_mock_cluster_new(client_.get(), brokers));
   const std::string_view all = rd_kafka_mock_cluster_bootstraps(cluster_.get());
-  address_ = config::parse_host_port(all.substr(0, all.find(','))).value.value();
+  address_ = config::parse_host_port(all.substr(0, all.find(','))).value();
 }
 
 void MockCluster::create_topic(const std::string& topic, int partitions) {

@@ -76,11 +76,11 @@ std::string choice_typo(const std::string& key, const std::string& value) {
 
 std::string jaas_typo(const std::string& text) {
   const auto entry = config::parse_jaas(text);
-  if (!entry.value) return "sasl.jaas.config " + entry.problem;
-  for (const auto& option : entry.value->options) {
+  if (!entry) return "sasl.jaas.config " + entry.error();
+  for (const auto& option : entry->options) {
     const auto& name = option.first;
     const auto meant = config::closest_spelling(name, identity_options, typo_edits_max);
-    if (meant && !name.starts_with('#') && !entry.value->options.contains(std::string(*meant)))
+    if (meant && !name.starts_with('#') && !entry->options.contains(std::string(*meant)))
       return fmt::format("sasl.jaas.config has an unknown option: did you mean {}?", *meant);
   }
   return "";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/container_hash/hash.hpp>
+#include <expected>
 #include <filesystem>
 
 #include "config/identify.hpp"
@@ -42,13 +43,14 @@ constexpr const char* irregular_file = "is not a regular file, or a link to one"
 
 config::Parsed<std::string> read_regular_file(const std::string& path) {
   std::error_code ignored;
-  return fs::is_other(path, ignored) ? config::Parsed<std::string>{{}, irregular_file} : config::read_small_file(path);
+  if (fs::is_other(path, ignored)) return std::unexpected(irregular_file);
+  return config::read_small_file(path);
 }
 
 config::ClientFile read_user_file(const std::string& path) {
   const auto text = read_regular_file(path);
-  if (!text.value) return {{}, {config::Problem{{path, 0, 0}, text.problem}}, {}};
-  auto file = config::parse_client_file(*text.value, path, config::process_environment, read_regular_file);
+  if (!text) return {{}, {config::Problem{{path, 0, 0}, text.error()}}, {}};
+  auto file = config::parse_client_file(*text, path, config::process_environment, read_regular_file);
   std::error_code ignored;
   for (const auto& property : file.properties)
     if (property.key.ends_with(".location") && fs::is_other(property.value, ignored))
@@ -76,8 +78,8 @@ Result<FolderListing> list_user_files(const std::string& folder) {
     if (!user.starts_with('.') && is_misnamed(at->path()))
       listing.problems.push_back(log::printable(path + ": is ignored, because its name does not end in .properties"));
     if (user.starts_with('.') || at->path().extension() != ".properties") continue;
-    if (const auto name = config::parse_user_name(user); !name.value) {
-      listing.problems.push_back(log::printable(fmt::format("{}: the name of its user {}", path, name.problem)));
+    if (const auto name = config::parse_user_name(user); !name) {
+      listing.problems.push_back(log::printable(fmt::format("{}: the name of its user {}", path, name.error())));
       continue;
     }
     if (listing.files.size() == users_max) return failure("{}: has more than {} users", folder, users_max);

@@ -1,5 +1,6 @@
 #pragma once
 #include <algorithm>
+#include <expected>
 #include <map>
 
 #include "config/client_file.hpp"
@@ -51,8 +52,8 @@ class Converted {
   // The properties of a client file, with references resolved and without the providers' declarations.
   Texts client(const std::string& alias) const {
     const auto read = [&](const std::string& path) -> Parsed<std::string> {
-      if (!disk.contains(path)) return {{}, "is missing"};
-      return {disk.at(path), {}};
+      if (!disk.contains(path)) return std::unexpected("is missing");
+      return disk.at(path);
     };
     const auto file = parse_client_file(files().at(alias + ".properties"), alias, environment(), read);
     for (const auto& problem : file.problems) FAIL(to_string(problem));

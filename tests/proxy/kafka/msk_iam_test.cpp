@@ -1,3 +1,5 @@
+#include <expected>
+
 #include "proxy/kafka/clusters/auth/msk_iam.hpp"
 
 #include "proxy/kafka/client/grant.hpp"
@@ -16,8 +18,8 @@ struct FakeAws {
     if (identity.sts_region.empty()) identity.sts_region = "eu-west-1";
     const AwsHost host{[this](std::string_view name) { return std::optional(variables[std::string(name)]); },
                        [this](const std::string& path) {
-                         return files.contains(path) ? config::Parsed<std::string>{files.at(path), ""}
-                                                     : config::Parsed<std::string>{{}, "cannot be read"};
+                         return files.contains(path) ? config::Parsed<std::string>(files.at(path))
+                                                     : std::unexpected("cannot be read");
                        },
                        [this](const HttpRequest& request) -> Result<HttpResponse> {
                          requests.push_back(request);

@@ -1,4 +1,5 @@
 // How files become users. test_user_files.py has the running proxy.
+#include <expected>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -25,7 +26,7 @@ JudgedFile judged(const std::string& text, const FileUse& use = {{&cluster()}, t
            : name == "ODD"         ? std::optional<std::string>("\"${x:y}\"")
                                    : std::nullopt;
   };
-  const config::ReadFile no_files = [](const std::string&) { return config::Parsed<std::string>{{}, "is missing"}; };
+  const config::ReadFile no_files = [](const std::string&) { return std::unexpected("is missing"); };
   return judge_user_file("shop.properties", config::parse_client_file(text, "shop.properties", environment, no_files),
                          use);
 }

@@ -29,8 +29,8 @@ void read_schema_options(const Arguments& arguments, MergeCommand& command) {
        {std::pair("--source-registry", &merge.source), std::pair("--destination-registry", &command.destination)}) {
     if (!arguments.has(name)) continue;
     const auto url = config::parse_registry_url(arguments.value(name));
-    if (!url.value) throw UsageError(fmt::format("{} {}", name, url.problem));
-    cluster->schema_registry = *url.value;
+    if (!url) throw UsageError(fmt::format("{} {}", name, url.error()));
+    cluster->schema_registry = *url;
   }
   if (merge.translates_schemas() == command.destination.schema_registry.empty())
     throw UsageError("--source-registry and --destination-registry must be given together");

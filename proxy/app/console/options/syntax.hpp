@@ -37,8 +37,8 @@ struct Arguments {
   template <typename Parse>
   static auto parsed(const std::string& name, const std::string& text, Parse parse) {
     auto result = parse(text);
-    if (!result.value) throw UsageError(name + ": '" + text + "' " + result.problem);
-    return std::move(*result.value);
+    if (!result) throw UsageError(name + ": '" + text + "' " + result.error());
+    return std::move(*result);
   }
 };
 

@@ -36,7 +36,7 @@ Async<bool> has_recorded_source(const assessment::Facts& facts, decltype(Context
       addresses.insert(record->mirror.source.begin(), record->mirror.source.end());
   std::vector<Async<bool>> pending;
   for (const auto& address : addresses)
-    if (const auto server = config::parse_host_port(address).value; server && pending.size() < addresses_max)
+    if (const auto server = config::parse_host_port(address); server && pending.size() < addresses_max)
       pending.push_back(has_source_topic(facts, connect_to(*server)));
   const auto results = co_await gather(std::move(pending));
   co_return std::ranges::count(results, true) > 0;

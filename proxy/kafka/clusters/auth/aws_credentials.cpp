@@ -48,8 +48,8 @@ class CredentialSearch {
 
   Result<std::string> read_token_file(const std::string& path) const {
     const auto text = host_.read_file(path);
-    if (!text.value) return authentication_failure(fmt::format("the token file {} {}", path, text.problem));
-    return {boost::system::in_place_value, boost::trim_copy(*text.value)};
+    if (!text) return authentication_failure(fmt::format("the token file {} {}", path, text.error()));
+    return {boost::system::in_place_value, boost::trim_copy(*text)};
   }
 
   Result<AwsCredentials> from_chain() {
@@ -95,10 +95,10 @@ class CredentialSearch {
   AwsProfile load_profile(const std::string& name) const {
     AwsProfile profile;
     const auto [config, credentials] = profile_files();
-    const auto config_text = host_.read_file(config).value.value_or("");
+    const auto config_text = host_.read_file(config).value_or("");
     if (name == "default") read_aws_profile(config_text, name, profile);
     read_aws_profile(config_text, "profile " + name, profile);
-    read_aws_profile(host_.read_file(credentials).value.value_or(""), name, profile);
+    read_aws_profile(host_.read_file(credentials).value_or(""), name, profile);
     return profile;
   }
 

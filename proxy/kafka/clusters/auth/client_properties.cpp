@@ -243,8 +243,8 @@ class Translation {
           R"(as in \=. Otherwise write \\\\ for a backslash and \\" for a quote, or use sasl.username and )"
           "sasl.password, which need no escapes");
     const auto entry = config::parse_jaas(jaas.value);
-    if (!entry.value) return fail(jaas.line, "sasl.jaas.config " + entry.problem);
-    const auto properties = translate_jaas(*entry.value, uses_msk_iam() ? "AWS_MSK_IAM" : mechanism());
+    if (!entry) return fail(jaas.line, "sasl.jaas.config " + entry.error());
+    const auto properties = translate_jaas(*entry, uses_msk_iam() ? "AWS_MSK_IAM" : mechanism());
     if (!properties) return fail(jaas.line, properties.error().reason);
     for (const auto& [key, value] : *properties) {
       // Kafka prefers the OAuth properties to the JAAS options of the same meaning.

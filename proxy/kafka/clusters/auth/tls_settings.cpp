@@ -22,9 +22,9 @@ Result<std::optional<KeyStore>> read_binary_store(const Settings& settings, cons
   if (path.empty()) return std::optional<KeyStore>();
   const auto bytes = config::read_small_file(path);
   // The name is left out until it proves to be one: a stray continuation can append the password to it.
-  if (!bytes.value) return failure("the file of {}.location {}", store, bytes.problem);
-  if (is_pem(*bytes.value)) return std::optional<KeyStore>();
-  auto decoded = decode_key_store(*bytes.value, settings.get(store + ".password"), key_password);
+  if (!bytes) return failure("the file of {}.location {}", store, bytes.error());
+  if (is_pem(*bytes)) return std::optional<KeyStore>();
+  auto decoded = decode_key_store(*bytes, settings.get(store + ".password"), key_password);
   if (!decoded) return failure("{}.location: {} {}", store, path, decoded.error().reason);
   if (key_password && decoded->key.empty()) return failure("{}.location: {} has no private key", store, path);
   if (decoded->certificates.empty()) return failure("{}.location: {} has no certificate", store, path);
