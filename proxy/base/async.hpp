@@ -24,8 +24,6 @@ struct AsyncValue<void> {
 // A coroutine that starts when it is called and is cancelled when it is destroyed. To run several concurrently, call
 // them all and then await each. Only its owner awaits it, once. Unlike Asio's awaitable it needs no executor, so the
 // same code runs on sockets and on simulated time.
-//
-// g++ 12 destroys braced temporaries and lambda captures inside a co_await expression twice: name them first.
 template <typename T = void>
 class [[nodiscard]] Async {
  public:
@@ -84,8 +82,7 @@ Async<std::vector<T>> gather(std::vector<Async<T>> tasks) {
   std::vector<T> results;
   results.reserve(tasks.size());
   for (auto& task : tasks) {
-    auto result = co_await task;
-    results.push_back(std::move(result));
+    results.push_back(co_await task);
   }
   co_return results;
 }

@@ -25,8 +25,7 @@ class Coalesced {
       co_await scheduler_.yield();
       const auto promise = *std::exchange(next_, std::nullopt);
       try {
-        auto result = co_await operation_();
-        promise.set(std::move(result));
+        promise.set(co_await operation_());
       } catch (const std::exception&) {
         promise.fail(std::current_exception());
       }

@@ -48,8 +48,7 @@ Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std:
 }
 
 Async<std::string> find_unusable_cluster(kafka::Client& client) {
-  const bool is_usable = co_await has_usable_broker(client);
-  if (is_usable) co_return "";
+  if (co_await has_usable_broker(client)) co_return "";
   // A second attempt between two Metadata responses tells a wrong address from a broker that stops or restarts.
   co_await client.scheduler().sleep(std::chrono::seconds(2));
   co_await client.refresh_metadata();

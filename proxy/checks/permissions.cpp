@@ -23,9 +23,8 @@ Async<kafka::Permissions> permissions_to_own(kafka::Client& client, MissingAcls&
   auto permissions = co_await client.topic_permissions(topic);
   if (!permissions.lacks(Permission::create)) co_return permissions;
   if (!permissions.exists) {
-    auto probe = acls.is_denied(client.create_topic(topic, {1}, {}, kafka::AdminMode::validate_only));
-    const bool denied = co_await probe;
-    if (denied) co_return permissions;
+    if (co_await acls.is_denied(client.create_topic(topic, {1}, {}, kafka::AdminMode::validate_only)))
+      co_return permissions;
   }
   permissions.allowed.insert(Permission::create);
   co_return permissions;

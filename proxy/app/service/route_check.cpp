@@ -20,10 +20,8 @@ Async<std::string> check_broker(EventLoop& loop, std::string node, config::HostP
   try {
     co_await channel.ready(handshake);
     if (mechanisms.empty()) co_return "";
-    const BrokerConnection::WriteBody write = [&](codec::Writer& body, codec::Version) {
-      body.string(*mechanisms.begin());
-    };
-    const auto response = co_await channel.send(handshake, write);
+    const auto response = co_await channel.send(
+        handshake, [&](codec::Writer& body, codec::Version) { body.string(*mechanisms.begin()); });
     for (const auto& offered : response->fields["Mechanisms"].elements)
       mechanisms.erase(std::string(offered.elements.front().text()));
   } catch (const kafka::Error& error) {

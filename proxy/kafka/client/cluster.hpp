@@ -36,11 +36,10 @@ class Cluster {
   Async<T> request(Target target, Purpose purpose, Send send) {
     try {
       const auto to = broker(target);
-      auto pending = send(*to);
       if constexpr (std::is_void_v<T>)
-        co_await pending;
+        co_await send(*to);
       else
-        co_return co_await pending;
+        co_return co_await send(*to);
     } catch (const Error& error) {
       throw explain(error, purpose);
     }

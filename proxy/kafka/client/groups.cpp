@@ -32,16 +32,14 @@ Async<T> Client::to_coordinator(CoordinatorKey key, Cluster::Purpose purpose, Gr
     co_await cluster_.refresh_brokers();
   }
   if (!coordinators_.contains(key)) {
-    auto lookup = cluster_.request<config::HostPort>(
+    auto address = co_await cluster_.request<config::HostPort>(
         metadata().controller, {"FindCoordinator", purpose.operation, purpose.resource},
         [&](Broker& to) { return to.find_coordinator(key.second, key.first); });
-    auto address = co_await lookup;
     if (coordinators_.size() >= coordinators_max) coordinators_.clear();
     coordinators_[key] = std::move(address);
   }
-  auto pending = cluster_.request<T>(coordinators_.at(key), purpose, std::ref(send));
   try {
-    co_return co_await pending;
+    co_return co_await cluster_.request<T>(coordinators_.at(key), purpose, std::ref(send));
   } catch (const Error& error) {
     if (error.is_retriable()) coordinators_.erase(key);
     throw;
@@ -90,10 +88,8 @@ Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, Group
   const auto* api = group.type == GroupType::share ? "AlterShareGroupOffsets" : "OffsetCommit";
   while (!offsets.empty()) {
     const auto part = take_commit_part(group.id, offsets);
-    auto pending = to_coordinator<decltype(errors)>(group.id, api,
-                                                    [&](Broker& to) { return to.commit_offsets(group, part, guard); });
-    auto refused = co_await pending;
-    errors.merge(refused);
+    errors.merge(co_await to_coordinator<decltype(errors)>(
+        group.id, api, [&](Broker& to) { return to.commit_offsets(group, part, guard); }));
   }
   for (auto& entry : errors) entry.second = cluster_.explain(entry.second, {api, "Read", entry.first.topic});
   co_return errors;
@@ -103,9 +99,8 @@ Async<Subscription> Client::subscription(Group group) {
   if (group.is_empty || group.type == GroupType::share) co_return Subscription{.is_complete = group.is_empty};
   if (group.type != GroupType::classic) {
     const auto* api = group.type == GroupType::streams ? "StreamsGroupDescribe" : "ConsumerGroupDescribe";
-    auto pending =
-        to_coordinator<Subscription>(group.id, api, [&](Broker& to) { return to.describe_subscription(group); });
-    co_return co_await pending;
+    co_return co_await to_coordinator<Subscription>(group.id, api,
+                                                    [&](Broker& to) { return to.describe_subscription(group); });
   }
   Subscription all;
   auto described = co_await members(group.id);
@@ -131,10 +126,9 @@ Async<GroupDescription> Client::describe_group(const Group& group) {
 
 Async<Membership> Client::add_placeholder(std::string group, GroupProtocol protocol,
                                           std::chrono::milliseconds session_timeout, SendGuard guard) {
-  auto joining = to_coordinator<Membership>(group, "JoinGroup", [&](Broker& to) {
+  auto membership = co_await to_coordinator<Membership>(group, "JoinGroup", [&](Broker& to) {
     return to.add_placeholder(group, protocol, static_cast<std::int32_t>(session_timeout.count()), guard);
   });
-  auto membership = co_await joining;
   placeholders_[group] = membership;
   co_return membership;
 }
@@ -160,9 +154,8 @@ Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& gr
 Async<std::vector<Transaction>> Client::transactions_at(std::int32_t node, TransactionFilter filter) {
   std::vector<Async<Transaction>> pending;
   try {
-    auto listing = cluster_.request<std::vector<std::string>>(node, {"ListTransactions"},
-                                                              [&](Broker& to) { return to.list_transactions(filter); });
-    const auto ids = co_await listing;
+    const auto ids = co_await cluster_.request<std::vector<std::string>>(
+        node, {"ListTransactions"}, [&](Broker& to) { return to.list_transactions(filter); });
     for (const auto& id : ids)
       pending.push_back(cluster_.request<Transaction>(node, {"DescribeTransactions"},
                                                       [&](Broker& to) { return to.describe_transaction(id); }));

@@ -27,9 +27,9 @@ Async<std::int64_t> Client::offset_at(const TopicPartition& partition, Leader le
 }
 
 Async<EpochEnd> Client::epoch_end(TopicPartition partition, Leader leader, std::int32_t epoch) {
-  auto pending = cluster_.request<EpochEnd>(leader.node, {"OffsetForLeaderEpoch", "Describe", partition.topic},
-                                            [&](Broker& to) { return to.epoch_end(partition, leader, epoch); });
-  const auto end = co_await pending;
+  const auto end =
+      co_await cluster_.request<EpochEnd>(leader.node, {"OffsetForLeaderEpoch", "Describe", partition.topic},
+                                          [&](Broker& to) { return to.epoch_end(partition, leader, epoch); });
   if (end.offset >= 0 || epoch != leader.epoch) co_return end;
   // A replica that was moved to another directory knows its current epoch only after an append (KAFKA-15608).
   const auto log_end = co_await list_offset(partition, leader, OffsetSpec::log_end);
@@ -70,10 +70,9 @@ Async<std::optional<std::int64_t>> Client::stored_id(const TopicPartition& parti
 }
 
 Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard) {
-  auto pending = cluster_.request<void>(leader.node, {"WriteTxnMarkers", "Alter", partition.topic},
-                                        [&](Broker& to) { return to.write_markers(partition, markers, guard); });
   try {
-    co_await pending;
+    co_await cluster_.request<void>(leader.node, {"WriteTxnMarkers", "Alter", partition.topic},
+                                    [&](Broker& to) { return to.write_markers(partition, markers, guard); });
   } catch (const Error& error) {
     if (!error.is_authorization_failure()) throw;
     throw Error(error.code(), std::string(error.what()) + " (ClusterAction instead of Alter before Kafka 3.8)");

@@ -4,10 +4,9 @@
 namespace proxy::kafka {
 
 Async<Permissions> Client::topic_permissions(std::string topic) {
-  auto pending = cluster_.request<Permissions>(metadata().controller, {"Metadata", "Describe", topic},
-                                               [&](Broker& to) { return to.permissions(topic); });
   try {
-    co_return co_await pending;
+    co_return co_await cluster_.request<Permissions>(metadata().controller, {"Metadata", "Describe", topic},
+                                                     [&](Broker& to) { return to.permissions(topic); });
   } catch (const Error& error) {
     if (error.code() != Code::unsupported_api) throw;
     co_return Permissions();
@@ -37,10 +36,9 @@ Async<> Client::delete_acls(std::vector<Acl> acls, SendGuard guard) {
 
 Async<bool> Client::may_allow_everyone() {
   const auto node = metadata().controller;
-  auto pending = cluster_.request<bool>(node, {"DescribeConfigs", "DescribeConfigs"},
-                                        [node](Broker& to) { return to.may_allow_everyone(node); });
   try {
-    co_return co_await pending;
+    co_return co_await cluster_.request<bool>(node, {"DescribeConfigs", "DescribeConfigs"},
+                                              [node](Broker& to) { return to.may_allow_everyone(node); });
   } catch (const Error& error) {
     if (error.is_retriable()) throw;
     co_return true;

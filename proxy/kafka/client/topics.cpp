@@ -28,8 +28,7 @@ Async<TopicConfig> describe_once(Client& client, const std::string& name, Freshn
   auto responding = pending.size();
   for (auto& request : pending) {
     try {
-      auto config = co_await request.second;
-      configs.emplace(request.first, std::move(config));
+      configs.emplace(request.first, co_await request.second);
     } catch (const Error& error) {
       if (--responding == 0 || (error.code() != Code::no_response && error.code() != Code::wrong_cluster)) throw;
     }
@@ -76,8 +75,7 @@ Async<std::map<std::int32_t, TopicConfig>> Client::describe_config_at_leaders(st
   auto pending = co_await request_from_leaders(*this, topic, Freshness::cached);
   std::map<std::int32_t, TopicConfig> configs;
   for (auto& request : pending) {
-    auto config = co_await request.second;
-    configs.emplace(request.first, std::move(config));
+    configs.emplace(request.first, co_await request.second);
   }
   co_return configs;
 }

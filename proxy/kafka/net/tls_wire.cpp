@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::size_t tls_record_size_max = SSL3_RT_MAX_PACKET_SIZE;
 
-// The copies here take pointers, because g++ 12 copies between the iterators of spans byte by byte.
-
 // With room for the headers and tags of a burst's records. Only threads that use TLS have one.
 std::span<std::byte> thread_tls_buffer() {
   thread_local std::vector<std::byte> buffer(TlsWire::burst_max + 2 * tls_record_size_max);

@@ -97,8 +97,7 @@ Async<> check_logins(LoginTests& tests, const config::Config& config, const kafk
   if (!config::identifies_clients(config)) co_return;
   LoginTests::Target target{&config.destination, metadata.cluster_id};
   for (const auto& broker : metadata.brokers) target.brokers.push_back(broker.second);
-  auto pending = tests.run(target, read_users(config), false, std::chrono::minutes(2));
-  const auto outcome = co_await pending;
+  const auto outcome = co_await tests.run(target, read_users(config), false, std::chrono::minutes(2));
   for (const auto& [user, failure] : outcome.failures)
     report.add(preflight::found::cannot_forward, Severity::problem, {},
                fmt::format("cannot log in for user {}: {}", user, failure));

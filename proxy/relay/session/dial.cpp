@@ -34,7 +34,7 @@ asio::awaitable<Dialled> reach(const ServerContext& server, const Upstream& upst
   const Failure own{"this is a listener of mirrorpid's own: correct the brokers' advertised.listeners"};
   if (is_advertised(server, address)) co_return Dialled{address, own};
   const auto& tls = upstream.config.tls;
-  TlsPeer peer;  // here: g++ 12 destroys it twice within a co_await
+  TlsPeer peer;
   if (tls) peer.certificate_name = tls->server_name;
   const auto began_at = std::chrono::steady_clock::now();
   auto stream = co_await connect(address, context, peer, server.config.limits.connect_timeout, preface);

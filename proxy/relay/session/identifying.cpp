@@ -16,8 +16,7 @@ asio::awaitable<bool> Session::identify_client() {
   if (known == nullptr) co_return false;
   if (asks_for_password()) {
     identity::Greeting greeting(known->rules.accounts, random_nonce());
-    const bool is_accepted = co_await greet(greeting);
-    if (!is_accepted) co_return false;
+    if (!co_await greet(greeting)) co_return false;
   } else {
     user_->proof.subject = client_.peer_subject();
     const auto name = known->rules.user_of(user_->proof.subject);

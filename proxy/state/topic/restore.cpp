@@ -79,14 +79,12 @@ Async<> fill(kafka::Client& client, kafka::TopicPartition partition, const Recor
     for (; next < records.size() && some.size() < records_per_batch; ++next)
       some.push_back({client.scheduler().timestamp(), records[next].key, records[next].value});
     const auto batch = codec::build_batch(some, options);
-    auto sent = client.retry([&](kafka::Freshness freshness) { return append(client, partition, batch, freshness); });
-    co_await sent;
+    co_await client.retry([&](kafka::Freshness freshness) { return append(client, partition, batch, freshness); });
   }
 }
 
 Async<> require_setting(kafka::Client& client, const std::string& name, const std::string& policy) {
-  const auto configs = co_await client.describe_config_at_leaders(name);
-  for (const auto& entry : configs)
+  for (const auto& entry : co_await client.describe_config_at_leaders(name))
     if (entry.second.value("cleanup.policy") != policy)
       throw kafka::Error(kafka::Code::no_response,
                          fmt::format("broker {} has old settings of '{}'", entry.first, name));
@@ -96,8 +94,7 @@ Async<> require_setting(kafka::Client& client, const std::string& name, const st
 Async<> change_settings(kafka::Client& client, std::string name, kafka::ConfigChanges changes) {
   co_await client.alter_config(name, changes, kafka::AdminMode::apply);
   const auto& policy = changes.values.at("cleanup.policy");
-  auto spread = client.retry([&](kafka::Freshness) { return require_setting(client, name, policy); });
-  co_await spread;
+  co_await client.retry([&](kafka::Freshness) { return require_setting(client, name, policy); });
 }
 
 Async<> unlock_topic(kafka::Client& client, const std::string& name) {

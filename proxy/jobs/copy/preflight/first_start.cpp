@@ -25,8 +25,7 @@ Async<bool> has_run_before(kafka::Client& source, std::string group) {
     co_await scheduler.sleep(std::chrono::milliseconds(5));
   if (!committed.is_done()) {
     Report report;
-    const bool has_coordinator = co_await check_coordinator(source, group, report);
-    if (!has_coordinator) throw RetriableError(text_of(report));
+    if (!co_await check_coordinator(source, group, report)) throw RetriableError(text_of(report));
   }
   co_return co_await committed;
 }
@@ -51,9 +50,8 @@ Async<> check_first_start(const config::Copy& config, std::string group, kafka::
     throw FatalError(obstacle);
   }
   if (has_run || !check) co_return;
-  auto pending = finishes_within(source.scheduler(), std::chrono::seconds(20), log_report(check(source, destination)));
-  const bool is_complete = co_await pending;
-  if (!is_complete) log::info("starting without the remaining checks; `mirrorpid check --connect` runs them all");
+  if (!co_await finishes_within(source.scheduler(), std::chrono::seconds(20), log_report(check(source, destination))))
+    log::info("starting without the remaining checks; `mirrorpid check --connect` runs them all");
 }
 
 }  // namespace proxy::preflight

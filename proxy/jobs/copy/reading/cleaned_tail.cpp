@@ -33,16 +33,13 @@ Async<bool> is_cleaned_tail(PartitionLog& log, kafka::Leader leader, std::int64_
   const auto local_start = co_await log.list_offset(leader, kafka::OffsetSpec::local_log_start);
   if (local_start > from) co_return false;
   // The last offset is the least likely to be in object storage.
-  const bool has_last = co_await returns_records(log, leader, end - 1);
-  if (has_last) co_return false;
+  if (co_await returns_records(log, leader, end - 1)) co_return false;
   const auto newest = co_await newest_by_time(log, leader, from);
   if (newest >= from) co_return false;
   if (newest >= 0) {
-    const bool is_readable = co_await returns_records(log, leader, newest);
-    if (!is_readable) co_return false;
+    if (!co_await returns_records(log, leader, newest)) co_return false;
   }
-  const bool has_next = co_await returns_records(log, leader, from);
-  co_return !has_next;
+  co_return !co_await returns_records(log, leader, from);
 }
 
 }  // namespace proxy

@@ -57,9 +57,7 @@ Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request) {
       continue;
     }
     if (is_empty && view.is_compacted) {
-      const bool is_cleaned =
-          co_await is_cleaned_tail(view.log, view.leader, slice.from, slice.fetched.last_stable_offset);
-      if (is_cleaned) {
+      if (co_await is_cleaned_tail(view.log, view.leader, slice.from, slice.fetched.last_stable_offset)) {
         slice.to = slice.fetched.last_stable_offset;
         co_return slice;
       }

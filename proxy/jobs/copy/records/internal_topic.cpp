@@ -192,8 +192,7 @@ Async<bool> InternalTopic::flush() {
   for (std::span rest = records; !rest.empty();) {
     const auto count = first_batch(rest).size();
     const auto batch = encode_entries(rest.first(count), {.compression = codec::Compression::gzip});
-    auto pending = client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
-    co_await pending;
+    co_await client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
     rest = rest.subspan(count);
   }
   co_return true;

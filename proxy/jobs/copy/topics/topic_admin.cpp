@@ -60,8 +60,7 @@ class Negotiation {
   // Empty if no setting is to blame.
   Async<std::vector<ConfigAdjustment>> adjust(Configs configs) {
     std::vector<ConfigAdjustment> adjustments;
-    const bool has_basis = co_await find_basis(configs);
-    if (!has_basis) co_return adjustments;
+    if (!co_await find_basis(configs)) co_return adjustments;
     Configs refused;
     for (const auto& setting : configs) {
       const auto refusal = co_await offer(setting.first, setting.second);
@@ -123,8 +122,7 @@ class Negotiation {
     const auto candidates =
         std::to_string(number) == value ? candidates_for(key, number, refusal.what()) : std::vector<std::int64_t>();
     for (const auto candidate : candidates) {
-      const bool is_accepted = co_await accepts(key, candidate);
-      if (!is_accepted) continue;
+      if (!co_await accepts(key, candidate)) continue;
       const auto nearest = co_await bisect(key, number, candidate);
       co_return std::to_string(nearest);
     }
@@ -235,8 +233,7 @@ Async<Configs> ignored_settings(kafka::Client& destination, std::string topic, C
   std::vector<Async<kafka::TopicConfig>> pending;
   for (const auto& broker : destination.metadata().brokers)
     pending.push_back(destination.describe_config_at(broker.first, topic));
-  const auto configs = co_await gather(std::move(pending));
-  for (const auto& config : configs)
+  for (const auto& config : co_await gather(std::move(pending)))
     std::erase_if(values, [&](const auto& one) { return has_setting(config, one.first, one.second); });
   if (values.empty()) throw RetriableError(fmt::format("a leader of {} does not report the new {}", topic, first_key));
   co_return values;

@@ -42,8 +42,7 @@ Async<> require_permissions(kafka::Client& destination, const Plan& plan) {
 // or nothing.
 Async<std::string> remove_topic(kafka::Client& destination, std::string topic) {
   try {
-    auto deleting = destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
-    co_await deleting;
+    co_await destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
     co_return "";
   } catch (const kafka::Error& error) {
     co_return fmt::format("{}. Remove it with: {} --delete --topic {}", error.what(),
@@ -64,9 +63,8 @@ Async<StepResult> remove_topics(kafka::Client& destination, const Plan& plan, bo
 
 // Brokers refuse to delete a topic before they find that it does not exist.
 Async<> require_deletion(kafka::Client& destination, std::string topic) {
-  auto deleting = destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
   try {
-    co_await deleting;
+    co_await destination.retry([&](Freshness) { return destination.delete_topic(topic, {}, nullptr); });
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     throw BlockedError(std::string("its topic could not be deleted afterwards: ") + error.what());
@@ -153,8 +151,7 @@ Async<Verdict> run_plan(const Plan& plan, kafka::Client& destination, std::funct
     verdict.results.push_back(std::move(result));
     has_created = has_created || (experiment.creates_topic && verdict.has_passed(experiment.step));
   }
-  auto removal = co_await remove_topics(destination, plan, has_created);
-  verdict.results.push_back(std::move(removal));
+  verdict.results.push_back(co_await remove_topics(destination, plan, has_created));
   verdict.is_interrupted = is_interrupted();
   co_return verdict;
 }

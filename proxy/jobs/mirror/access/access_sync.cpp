@@ -89,8 +89,7 @@ Async<> AccessSync::round(Freshness freshness) {
 Async<> AccessSync::attempt(Sync sync, Freshness freshness) {
   const auto permit = co_await ledger_lock_.acquire(1);
   if (freshness == Freshness::refreshed) co_await clusters_.destination.refresh_metadata();
-  const bool has_records = co_await clusters_.records.refresh();
-  if (!has_records)
+  if (!co_await clusters_.records.refresh())
     throw BlockedError("only the topic records say which topics are copies: " + clusters_.records.refusal());
   // Without this check, a mirror that may read but not write the records would own nothing and report success.
   if (clusters_.records.all().empty() && !clusters_.records.refusal().empty())
@@ -137,7 +136,7 @@ Async<> AccessSync::sync_acls() {
   }
   PlanWriter writer(destination, clusters_.records, *ledger_, topics);
   bool is_refused = false;
-  auto writing = writer.apply([&](const AclSupport& support) {
+  const auto plan = co_await writer.apply([&](const AclSupport& support) {
     auto plan = plan_acls(ledger, existing.value_or(Acls()), topics, AccessStage::copy, now, support);
     for (const auto& name : deleted) plan.after.topics.erase(name);
     // The ACLs that an attempt before a refusal has created must stay claimed.
@@ -145,7 +144,6 @@ Async<> AccessSync::sync_acls() {
     is_refused = !support.refused.empty();
     return plan;
   });
-  const auto plan = co_await writing;
   synced_copies_.clear();
   for (const auto& entry : input.topics) synced_copies_.insert(entry.second.id);
   remarks.insert(plan.withheld.begin(), plan.withheld.end());

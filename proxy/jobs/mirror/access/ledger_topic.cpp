@@ -14,8 +14,7 @@ void LedgerTopic::throw_refusal() const {
 
 Async<> LedgerTopic::read() {
   const auto began_at = scheduler_.uptime();
-  const bool is_readable = co_await topic_.update(table_);
-  if (!is_readable) throw_refusal();
+  if (!co_await topic_.update(table_)) throw_refusal();
   read_at_ = began_at;
 }
 
@@ -37,9 +36,7 @@ Async<> LedgerTopic::store(const Ledger& desired) {
   };
   while (!records.empty()) {
     const auto end = table_.offset;
-    auto pending = topic_.append_at(end, records);
-    const bool is_writable = co_await pending;
-    if (!is_writable) throw_refusal();
+    if (!co_await topic_.append_at(end, records)) throw_refusal();
     co_await read();
     const auto count = table_.offset - end;
     if (count <= 0 || count > std::ssize(records) || !std::all_of(records.begin(), records.begin() + count, is_stored))

@@ -46,9 +46,7 @@ Async<bool> PlanWriter::create(const Acls& acls, kafka::RefusedAcls& refused) {
     const auto begin = next;
     std::ranges::advance(next, changes_max, acls.end());
     const auto guard = co_await renew_guard();
-    auto pending = destination_.create_acls({begin, next}, guard);
-    auto some = co_await pending;
-    refused.merge(some);
+    refused.merge(co_await destination_.create_acls({begin, next}, guard));
   }
   co_return refused.size() == earlier;
 }
@@ -61,8 +59,7 @@ Async<> PlanWriter::remove(const Acls& acls) {
     const auto end = std::ranges::next(next, deletions_max, acls.end());
     co_await ledger_.confirm();
     const auto guard = co_await renew_guard();
-    auto pending = destination_.delete_acls({next, end}, guard);
-    co_await pending;
+    co_await destination_.delete_acls({next, end}, guard);
     next = end;
   }
 }
@@ -93,8 +90,7 @@ Async<> PlanWriter::apply(const QuotaPlan& plan) {
     const auto begin = next;
     std::ranges::advance(next, changes_max, plan.changes.end());
     const auto guard = co_await renew_guard();
-    auto pending = destination_.alter_quotas({begin, next}, guard);
-    co_await pending;
+    co_await destination_.alter_quotas({begin, next}, guard);
   }
   if (!plan.changes.empty()) co_await await_each_broker(destination_, plan);
   co_await store(plan.after);

@@ -13,8 +13,7 @@ Async<> PrivacyCheck::require(SelectedTopic topic, kafka::Freshness freshness) {
   if (freshness == kafka::Freshness::refreshed || clusters_.scheduler.now() >= valid_until_) co_await read_();
   if (clusters_.config.acls && accesses_.source.acls && accesses_.destination.acls &&
       !access_.has_synced(topic.destination_id) && freshness == kafka::Freshness::refreshed) {
-    const bool is_new = co_await is_empty(topic);
-    if (is_new) {
+    if (co_await is_empty(topic)) {
       co_await access_.sync_new_copy(topic.destination_id);
       co_await read_();
     }

@@ -18,8 +18,7 @@ Async<bool> await_broker(kafka::Client& client, std::int32_t node,
   for (int requests = 1;; ++requests) {
     const auto earlier_failures = failures;
     try {
-      const bool has_change = co_await is_applied(node);
-      if (has_change) co_return true;
+      if (co_await is_applied(node)) co_return true;
     } catch (const kafka::Error& error) {
       if (error.code() != kafka::Code::no_response) throw;
       ++failures;

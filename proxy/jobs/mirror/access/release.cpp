@@ -41,10 +41,9 @@ Async<SkippedAcls> release_once(kafka::Client& destination, TopicRecords& record
   const auto topics = with_entries(stored.ledger(), copies, false);
   if (!existing || topics.empty()) co_return SkippedAcls();
   PlanWriter writer(destination, records, stored, topics);
-  auto writing = writer.apply([&](const AclSupport& support) {
+  const auto plan = co_await writer.apply([&](const AclSupport& support) {
     return plan_acls(stored.ledger(), *existing, topics, stage, destination.scheduler().timestamp(), support);
   });
-  const auto plan = co_await writing;
   co_return SkippedAcls{plan.withheld, plan.meaningless};
 }
 
@@ -59,16 +58,14 @@ Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords
   LedgerTopic ledger(destination);
   const bool has_ledger = co_await read_ledger(ledger, copies);
   if (!has_ledger || with_entries(ledger.ledger(), copies, false).empty()) co_return SkippedAcls();
-  auto pending = destination.retry(
+  co_return co_await destination.retry(
       [&](kafka::Freshness freshness) { return release_once(destination, records, ledger, copies, stage, freshness); });
-  co_return co_await pending;
 }
 
 Async<HeldAccess> preview_release(kafka::Client& destination, Copies copies) {
   HeldAccess held;
   LedgerTopic stored(destination);
-  const bool has_ledger = co_await read_ledger(stored, copies);
-  if (!has_ledger) co_return held;
+  if (!co_await read_ledger(stored, copies)) co_return held;
   held.topics = with_entries(stored.ledger(), copies, true);
   const auto unreleased = with_entries(stored.ledger(), copies, false);
   held.changes_acls = !unreleased.empty();

@@ -21,8 +21,7 @@ bool is_compared(const Facts& facts, const TopicFacts& topic) {
 // Share groups are left out, because Kafka's tools reset them in another way.
 Async<OffsetsOfGroups> read_offsets(const Facts& facts, kafka::Client& destination) {
   OffsetsOfGroups all;
-  const bool has_groups = co_await may_have_groups(destination);
-  if (!has_groups) co_return all;
+  if (!co_await may_have_groups(destination)) co_return all;
   const auto listing = co_await destination.list_groups();
   require_complete(listing, destination.metadata());
   std::set<std::string> selected;
@@ -36,8 +35,7 @@ Async<OffsetsOfGroups> read_offsets(const Facts& facts, kafka::Client& destinati
       pending[group.id] = destination.group_offsets(group);
   for (auto& entry : pending) {
     try {
-      auto offsets = co_await entry.second;
-      all[entry.first] = std::move(offsets);
+      all.emplace(entry.first, co_await entry.second);
     } catch (const kafka::Error& error) {
       if (!error.is_authorization_failure()) throw;  // it then counts as missing, if a mirror has synced it
     }
@@ -75,10 +73,7 @@ Async<> forget_harmless(kafka::Client& destination, const OffsetsOfGroups& group
       if (!pending.contains(one.first))
         pending[one.first] = destination.offset(one.first, kafka::OffsetSpec::log_start);
   std::map<TopicPartition, std::int64_t> starts;
-  for (auto& entry : pending) {
-    const auto start = co_await entry.second;
-    starts[entry.first] = start;
-  }
+  for (auto& entry : pending) starts.emplace(entry.first, co_await entry.second);
   for (auto& [group, offsets] : ahead)
     std::erase_if(offsets,
                   [&](const auto& one) { return groups.at(group)->at(one.first).offset <= starts.at(one.first); });
@@ -90,8 +85,7 @@ Async<> compare(const Facts& facts, kafka::Client& destination, JournalCompariso
   const auto groups = co_await destination.retry([&](kafka::Freshness) { return read_offsets(facts, destination); });
   auto journal = journal_topic(destination);
   InternalTopic::Table table;
-  const bool is_read = co_await journal.update(table);
-  if (!is_read) throw std::runtime_error(journal.refusal());
+  if (!co_await journal.update(table)) throw std::runtime_error(journal.refusal());
   for (const auto& topic : facts.topics)
     for (std::int32_t index = 0; is_compared(facts, topic) && index < std::ssize(topic.partitions); ++index)
       compare_partition(topic, index, table.values, groups, result);
@@ -105,9 +99,9 @@ Async<JournalComparison> compare_with_journal(const Facts& facts, kafka::Client&
   if (std::ranges::none_of(facts.topics, [&](const auto& topic) { return is_compared(facts, topic); }))
     co_return result;
   try {
-    const bool has_finished = co_await finishes_within(destination.scheduler(), std::chrono::seconds(30),
-                                                       compare(facts, destination, result));
-    if (!has_finished) result = {.failure = "no response within 30 s"};
+    if (!co_await finishes_within(destination.scheduler(), std::chrono::seconds(30),
+                                  compare(facts, destination, result)))
+      result = {.failure = "no response within 30 s"};
   } catch (const std::runtime_error& error) {
     result = {.failure = error.what()};
   }

@@ -49,9 +49,7 @@ Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int3
                           std::shared_ptr<const TopicSettings> settings) {
   const TopicPartition partition{topic.topic.name, index}, copy{topic.topic.destination_name, index};
   try {
-    auto inspection =
-        source_.retry([&](Freshness) { return verification::inspect_partition(clusters, partition, settings); });
-    co_await inspection;
+    co_await source_.retry([&](Freshness) { return verification::inspect_partition(clusters, partition, settings); });
   } catch (const DivergedError& error) {
     partition_of(topic, index).divergence = error.what();
     co_return;

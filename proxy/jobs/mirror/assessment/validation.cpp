@@ -31,8 +31,7 @@ Async<> note_adjustments(Async<std::vector<ConfigAdjustment>> request, TopicFact
 
 Async<> try_settings(kafka::Client& source, kafka::Features features, TopicFacts& topic) {
   const auto& name = topic.topic.name;
-  auto sizing = refusal_of(source.alter_config(name, {{{fence_key, "0"}}}, AdminMode::validate_only));
-  topic.fence.refusal = co_await sizing;
+  topic.fence.refusal = co_await refusal_of(source.alter_config(name, {{{fence_key, "0"}}}, AdminMode::validate_only));
   if (!features.followers_ignore_size_limit && replication_factor_of(topic.source.metadata) > 1)
     topic.fence.refusal = "before Kafka 2.6 followers apply max.message.bytes too, so the fence would stop replication";
   if (!topic.fence.refusal.empty()) co_return;
@@ -79,8 +78,8 @@ Async<> find_producers(const Facts& facts, kafka::Client& source, TopicFacts& to
       filter.producer_ids.insert(producer.producer_id);  // it has ended a transaction here
   }
   if (filter.producer_ids.empty() || topic.fence.has_acl || !facts.request.fences) co_return;
-  const auto transactions = co_await source.transactions(filter);
-  for (const auto& transaction : transactions) topic.fence.transactional_ids.insert(transaction.id);
+  for (const auto& transaction : co_await source.transactions(filter))
+    topic.fence.transactional_ids.insert(transaction.id);
 }
 
 Async<> note_growth(kafka::Client& destination, TopicFacts& topic, std::int32_t index) {
@@ -128,9 +127,8 @@ Async<> try_restoration(kafka::Client& destination, TopicFacts& topic) {
 }
 
 Async<bool> accepts_owner(kafka::Client& client, std::string topic) {
-  auto owning =
-      refusal_of(client.alter_config(topic, {{{fence_owner_key, fence_owner("", topic)}}}, AdminMode::validate_only));
-  const auto refusal = co_await owning;
+  const auto refusal = co_await refusal_of(
+      client.alter_config(topic, {{{fence_owner_key, fence_owner("", topic)}}}, AdminMode::validate_only));
   co_return refusal.empty();
 }
 

@@ -34,8 +34,7 @@ class Activation {
     obstacles_.clear();
     std::exception_ptr error;
     try {
-      auto restoring = for_each(remaining_, [this](const std::string& topic) { return restore(topic); });
-      co_await restoring;
+      co_await for_each(remaining_, [this](const std::string& topic) { return restore(topic); });
     } catch (const std::exception&) {
       error = std::current_exception();
     }
@@ -44,8 +43,7 @@ class Activation {
       return records_.may_change(topic) && claim_.owned(topic).unrestored;
     });
     co_await release_access(restored, AccessStage::promoted);
-    auto releasing = for_each(restored, [this](const std::string& topic) { return release(topic); });
-    co_await releasing;
+    co_await for_each(restored, [this](const std::string& topic) { return release(topic); });
     // An unavailable partition keeps its topic `committed`, but not the applications from the others.
     std::erase_if(usable_,
                   [this](const std::string& topic) { return !remaining_.contains(topic) || opened_.contains(topic); });
@@ -94,17 +92,15 @@ class Activation {
     work.content.resize(work.metadata.leaders.size());
     work.cutover = work.record.cutover.offsets;
     if (!work.record.is_sealed()) work.cutover.resize(std::max(work.cutover.size(), work.content.size()), -1);
-    auto closing = for_each(std::views::iota(0, work.metadata.partitions()),
-                            [&](std::int32_t index) { return close(work, index); });
-    co_await closing;
+    co_await for_each(std::views::iota(0, work.metadata.partitions()),
+                      [&](std::int32_t index) { return close(work, index); });
     // Applications may write after a partial result, so it is stored: a repetition must not seal those partitions
     // again.
     if (work.cutover != work.record.cutover.offsets) {
-      auto storing = claim_.update(topic, [&](TopicRecord& sealed) {
+      co_await claim_.update(topic, [&](TopicRecord& sealed) {
         sealed.cutover.offsets = work.cutover;
         note_foreign_records(topic, sealed);
       });
-      co_await storing;
     }
 
     auto plan = plan_restoration(work.record, work.config, work.metadata,
@@ -117,13 +113,12 @@ class Activation {
       co_return;
     }
     // The ACLs that are released next may keep this principal from the topic's settings.
-    auto storing = claim_.update(topic, [&](TopicRecord& restored) {
+    co_await claim_.update(topic, [&](TopicRecord& restored) {
       restored.unrestored = plan.unrestored;
       restored.replicas.reset();
       restored.promoted_starts.clear();
       for (const auto& log : work.content) restored.promoted_starts.push_back(log.start);
     });
-    co_await storing;
   }
 
   // Only the seal can tell them from the applications' records, so a repeated failover goes by the topic's record.
@@ -184,8 +179,7 @@ class Activation {
   // False: the cluster refuses the values.
   Async<bool> try_to_set(const std::string& topic, kafka::Configs values) {
     try {
-      auto pending = alter_topic(destination_, topic, std::move(values), records_.guard(topic));
-      co_await pending;
+      co_await alter_topic(destination_, topic, std::move(values), records_.guard(topic));
       co_return true;
     } catch (const kafka::Error& error) {
       if (error.is_retriable() || error.is_authorization_failure()) throw;
@@ -244,9 +238,8 @@ class Activation {
 Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics,
                  Applications applications) {
   Activation activation(run, destination, records, claim, topics, applications);
-  auto step = run.final_step("activate", "restoring settings and write access at the destination",
-                             [&] { return activation.attempt(); });
-  co_await step;
+  co_await run.final_step("activate", "restoring settings and write access at the destination",
+                          [&] { return activation.attempt(); });
   if (activation.withheld().empty()) co_return;
   for (const auto& line : activation.withheld()) run.report.warn(found::acls, {}, line);
   fail_for_withheld_acls(run.report);

@@ -54,8 +54,7 @@ Async<> Claim::enter(std::string topic, State state) {
 }
 
 Async<> Claim::put_back(std::string topic, std::optional<TopicRecord> record) {
-  const auto current = owned(topic);
-  co_await store(topic, current, record);
+  co_await store(topic, owned(topic), record);
 }
 
 TopicRecord Claim::owned(const std::string& topic) const {
@@ -84,8 +83,7 @@ Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, std
 }
 
 Async<> read_records(TopicRecords& records) {
-  const bool is_readable = co_await records.refresh();
-  if (!is_readable) throw FatalError("cannot read the topic records: " + records.refusal());
+  if (!co_await records.refresh()) throw FatalError("cannot read the topic records: " + records.refusal());
 }
 
 std::optional<TopicRecord> current_record(const TopicRecords& records, const SelectedTopic& topic) {

@@ -41,17 +41,16 @@ Async<bool> Drain::add_partitions(SelectedTopic& topic) {
   const auto source = co_await clusters_.source.topic(topic.name, kafka::Freshness::refreshed);
   if (source.id != topic.id) throw FatalError("topic " + topic.name + " was recreated meanwhile");
   if (source.partitions() <= topic.destination_partitions) co_return false;
-  const auto guard = clusters_.records.guard(topic.destination_name);
-  co_await clusters_.destination.create_partitions(topic.destination_name, source.partitions(), guard);
+  co_await clusters_.destination.create_partitions(topic.destination_name, source.partitions(),
+                                                   clusters_.records.guard(topic.destination_name));
   topic.partitions = topic.destination_partitions = source.partitions();
   co_return true;
 }
 
 Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
   const auto link = clusters_.link(partition, settings_.at(partition.topic));
-  auto pending = clusters_.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
   try {
-    const auto end = co_await pending;
+    const auto end = co_await clusters_.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
     inspected_ends_[link.name] = end;
     co_return end;
   } catch (const DivergedError& error) {
@@ -180,17 +179,14 @@ void Drain::require_no_own_commits() {
 // A transaction's marker can reach the topics before it reaches the group's coordinator.
 Async<> Drain::require_no_pending_offsets(const kafka::Group& group) {
   if (group.type == kafka::GroupType::share || !matches(clusters_.config.groups, group.id)) co_return;
-  const auto topics = co_await clusters_.source.topics_with_pending_offsets(group);
-  for (const auto& topic : topics)
+  for (const auto& topic : co_await clusters_.source.topics_with_pending_offsets(group))
     if (settings_.contains(topic)) throw RetriableError("group " + group.id + " has offsets in an open transaction");
 }
 
 Async<> Drain::require_no_pending_offsets() {
   const auto listing = co_await clusters_.source.list_groups();
   if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
-  auto settling =
-      for_each(listing.groups, [this](const kafka::Group& group) { return require_no_pending_offsets(group); });
-  co_await settling;
+  co_await for_each(listing.groups, [this](const kafka::Group& group) { return require_no_pending_offsets(group); });
 }
 
 Async<> Drain::sync_held_groups(const Offsets& ends) {
@@ -250,8 +246,7 @@ Async<> Drain::sync_final_groups(Applications applications) {
 
 Async<> Drain::presync_groups() {
   co_await sync_groups();
-  const auto topics = names();
-  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, names());
   co_await require_settable(clusters_.destination, compared, clusters_.config.origin);
 }
 

@@ -100,8 +100,7 @@ class Failover final : public Operation {
   Async<> execute() override {
     co_await read_records(records_);
     const Finally finally([this] { describe(); });
-    auto taking = for_each(taken_over_, [this](const SelectedTopic& topic) { return take_over(topic); });
-    co_await taking;
+    co_await for_each(taken_over_, [this](const SelectedTopic& topic) { return take_over(topic); });
     Claim::Changes changes;
     std::set<std::string> incomplete;
     for (const auto& finding : report_.findings.all())
@@ -119,8 +118,7 @@ class Failover final : public Operation {
     std::erase_if(pending_, [&](const SelectedTopic& topic) { return !changes.contains(topic.destination_name); });
     report_.advice = "Repeat the command to finish.";
     Claim claim(destination_.scheduler(), records_);
-    auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
-    co_await step;
+    co_await context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await claim.await_exclusive();
     if (live_ == Live::copy && facts_.holds_offsets()) co_await report_late_overtaking();
     co_await move_groups_to_starts(destination_, group_patterns(), late_starts(), kafka::AdminMode::apply, report_);

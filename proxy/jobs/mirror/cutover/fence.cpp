@@ -13,8 +13,7 @@ using namespace std::chrono_literals;
 
 Async<> Fence::refuse_records(const Targets& targets) {
   co_await deny_writers(client_, ownership_, targets);
-  auto limiting = for_each(targets, [this](const Target& target) { return set(target, marker_size); });
-  co_await limiting;
+  co_await for_each(targets, [this](const Target& target) { return set(target, marker_size); });
 }
 
 Async<> Fence::refuse_markers(const Targets& targets) {
@@ -38,8 +37,7 @@ Async<> Fence::refuse_markers(const Targets& targets) {
 Async<> Fence::require_closed(const Target& target) {
   if (!target.original) co_return;
   co_await ownership_.own(target);
-  const auto configs = co_await client_.describe_config_at_leaders(target.name);
-  for (const auto& entry : configs)
+  for (const auto& entry : co_await client_.describe_config_at_leaders(target.name))
     if (entry.second.value(fence_key) != "0")
       throw RetriableError("somebody has lifted the fence on " + target.name +
                            ": pause tools that manage its settings");
@@ -48,9 +46,7 @@ Async<> Fence::require_closed(const Target& target) {
 Async<> Fence::set(const Target& target, std::int64_t size) {
   const auto guard = co_await ownership_.own(target);
   const auto metadata = co_await client_.topic(target.name, kafka::Freshness::cached);
-  auto altering =
-      client_.alter_config(target.name, {{{fence_key, std::to_string(size)}}}, kafka::AdminMode::apply, guard);
-  co_await altering;
+  co_await client_.alter_config(target.name, {{{fence_key, std::to_string(size)}}}, kafka::AdminMode::apply, guard);
   co_await probe_.await_limit(target, metadata, size);
 }
 
@@ -60,12 +56,10 @@ Async<> Fence::set(const Target& target, std::int64_t size) {
 Async<std::set<std::string>> Fence::lift(Targets targets) {
   std::set<std::string> foreign;
   std::erase_if(targets, [](const Target& one) { return !one.original; });
-  auto opening = for_each(targets, [&](const Target& one) { return restore(one, !one.original->has_acl, foreign); });
-  co_await opening;
+  co_await for_each(targets, [&](const Target& one) { return restore(one, !one.original->has_acl, foreign); });
   std::erase_if(targets, [&](const Target& one) { return foreign.contains(one.name) || !one.original->has_acl; });
   co_await admit_writers(targets);
-  auto releasing = for_each(targets, [&](const Target& one) { return restore(one, true, foreign); });
-  co_await releasing;
+  co_await for_each(targets, [&](const Target& one) { return restore(one, true, foreign); });
   co_return foreign;
 }
 
@@ -98,8 +92,7 @@ Async<> Fence::restore(const Target& target, bool releases, std::set<std::string
   co_await client_.alter_config(target.name, changes, kafka::AdminMode::apply, seen.guard);
   if (!releases) co_return;
   co_await client_.scheduler().sleep(500ms);  // an interrupted request for the fence may have gone to another broker
-  const auto configs = co_await client_.describe_config_at_leaders(target.name);
-  for (const auto& [node, config] : configs)
+  for (const auto& [node, config] : co_await client_.describe_config_at_leaders(target.name))
     if (const auto owner = fence_owner_in(config); owner == target.owner || (owner.empty() && is_fenced(config)))
       throw RetriableError(fmt::format("broker {} still reports the fence on {}", node, target.name));
 }

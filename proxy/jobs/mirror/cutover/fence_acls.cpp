@@ -50,9 +50,8 @@ Async<> change_acls(kafka::Client& client, FenceOwnership& ownership, FenceTarge
       co_await client.delete_acls(acls, guard);
     }
   }
-  auto confirming = await_propagation(client, "the change of the fence's ACLs",
-                                      [&](std::int32_t node) { return is_applied_at(client, node, targets, denies); });
-  co_await confirming;
+  co_await await_propagation(client, "the change of the fence's ACLs",
+                             [&](std::int32_t node) { return is_applied_at(client, node, targets, denies); });
 }
 
 }  // namespace

@@ -53,9 +53,7 @@ Async<> FenceOwnership::claim(const FenceTarget& target) {
   if (seen.ownership == Ownership::own || !has_owner(target)) co_return;
   const auto wait = [this] { owned_at_ = client_.scheduler().now() + TopicRecords::lease + kafka::transit_max; };
   wait();  // the request may take effect although it fails
-  auto pending =
-      client_.alter_config(target.name, {{{fence_owner_key, target.owner}}}, kafka::AdminMode::apply, seen.guard);
-  co_await pending;
+  co_await client_.alter_config(target.name, {{{fence_owner_key, target.owner}}}, kafka::AdminMode::apply, seen.guard);
   wait();
 }
 

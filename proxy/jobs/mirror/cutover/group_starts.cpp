@@ -45,15 +45,13 @@ Async<> move_group(kafka::Client& destination, kafka::Group group, const StartOf
 
 Async<> move_groups(kafka::Client& destination, std::vector<std::string> patterns, StartOffsets copies,
                     kafka::AdminMode mode, Report& report) {
-  const bool has_groups = co_await may_have_groups(destination);
-  if (!has_groups) co_return;
+  if (!co_await may_have_groups(destination)) co_return;
   const auto listing = co_await destination.list_groups();
   std::map<std::string, kafka::Group> groups;
   for (const auto& pattern : patterns)
     for (const auto& group : select_groups(pattern, listing.groups, "")) groups.emplace(group.id, group);
-  auto moving =
-      for_each(groups, [&](const auto& entry) { return move_group(destination, entry.second, copies, mode, report); });
-  co_await moving;
+  co_await for_each(groups,
+                    [&](const auto& entry) { return move_group(destination, entry.second, copies, mode, report); });
 }
 
 // The lines of a file for --reset-offsets, as shell words. The tool raises an offset to the log start.
@@ -80,9 +78,7 @@ Async<> move_groups_to_starts(kafka::Client& destination, std::vector<std::strin
   std::string failure = "a broker does not respond";
   try {
     auto moving = move_groups(destination, std::move(patterns), std::move(copies), mode, report);
-    const bool has_finished =
-        co_await finishes_within(destination.scheduler(), std::chrono::seconds(5), std::move(moving));
-    if (has_finished) co_return;
+    if (co_await finishes_within(destination.scheduler(), std::chrono::seconds(5), std::move(moving))) co_return;
   } catch (const std::runtime_error& error) {
     failure = error.what();
   }
@@ -108,16 +104,14 @@ Async<> ConsumerRewinds::read_offsets() {
 }
 
 Async<> ConsumerRewinds::read_groups() {
-  const bool has_groups = co_await may_have_groups(destination_);
-  if (!has_groups) co_return;
+  if (!co_await may_have_groups(destination_)) co_return;
   const auto listing = co_await destination_.list_groups();
   auto groups = select_groups(".*", listing.groups, "");
   // kafka-consumer-groups.sh cannot reset these.
   std::erase_if(groups, [](const kafka::Group& group) {
     return group.type == kafka::GroupType::share || group.type == kafka::GroupType::streams;
   });
-  auto reading = for_each(groups, [this](const kafka::Group& group) { return read_group(group); });
-  co_await reading;
+  co_await for_each(groups, [this](const kafka::Group& group) { return read_group(group); });
 }
 
 Async<> ConsumerRewinds::read_group(kafka::Group group) {

@@ -75,8 +75,7 @@ Async<> drop_redundant_settings(kafka::Client& cluster, std::set<std::string> to
   if (topics.empty()) co_return;
   RedundantSettings settings(cluster, std::move(guard));
   co_await settings.learn_defaults();
-  auto dropping = for_each(topics, [&](const std::string& topic) { return settings.drop(topic); });
-  co_await dropping;
+  co_await for_each(topics, [&](const std::string& topic) { return settings.drop(topic); });
 }
 
 }  // namespace proxy::cutover

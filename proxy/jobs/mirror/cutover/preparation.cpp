@@ -184,8 +184,7 @@ Async<> Preparation::synchronise() {
   co_await claim_->await_exclusive();
   run_.restart_timeout();
   co_await step("sync", "syncing settings, access and group offsets", &Preparation::sync);
-  auto task = run_.step("catch-up", "waiting for the copies to catch up", [this] { return drain_->catch_up(); });
-  co_await task;
+  co_await run_.step("catch-up", "waiting for the copies to catch up", [this] { return drain_->catch_up(); });
 }
 
 Async<> Preparation::outwait_earlier_command() {
@@ -194,10 +193,8 @@ Async<> Preparation::outwait_earlier_command() {
 }
 
 Async<> Preparation::sync() {
-  const auto all = targets();
-  co_await fence_.ownership().await_ownership(all);
-  auto syncing = for_each(moving_, [this](const SelectedTopic& topic) { return sync_config(topic); });
-  co_await syncing;
+  co_await fence_.ownership().await_ownership(targets());
+  co_await for_each(moving_, [this](const SelectedTopic& topic) { return sync_config(topic); });
   co_await drain_->add_partitions();
   co_await sync_access();
   co_await drain_->presync_groups();
@@ -220,9 +217,8 @@ Async<> Preparation::sync_config(const SelectedTopic& topic) {
   const auto features = co_await asking;
   const auto& source = sources_.at(topic.name);
   const ConfigPolicy policy{retention_for(claim_->owned(name).follows_log_start(), features, permissions, current)};
-  auto pending = apply_config(destination_, name, std::nullopt, config_changes(desired_config(source, policy), current),
-                              kafka::AdminMode::apply, records().guard(name), second_choices(source));
-  co_await pending;
+  co_await apply_config(destination_, name, std::nullopt, config_changes(desired_config(source, policy), current),
+                        kafka::AdminMode::apply, records().guard(name), second_choices(source));
 }
 
 // ---- The commit point

@@ -61,8 +61,7 @@ class Reversal final : public Operation {
 
     report_.advice = "Repeat the command to finish.";
     claim_.emplace(source_.scheduler(), records());
-    auto claiming = run_.final_step("claim", "recording the reversal", [this] { return claim(); });
-    co_await claiming;
+    co_await run_.final_step("claim", "recording the reversal", [this] { return claim(); });
     co_await claim_->await_exclusive();
     run_.restart_timeout();
     if (options_.recopies && !with(Action::recopy).empty())
@@ -90,8 +89,7 @@ class Reversal final : public Operation {
   }
 
   Async<> each(Selected topics, Async<> (Reversal::*work)(TopicFacts&)) {
-    auto working = for_each(topics, [this, work](TopicFacts* topic) { return (this->*work)(*topic); });
-    co_await working;
+    co_await for_each(topics, [this, work](TopicFacts* topic) { return (this->*work)(*topic); });
   }
 
   // In the order of their names, so that a repeated run saves the same file.
@@ -223,8 +221,7 @@ class Reversal final : public Operation {
 
   Async<> claim() {
     co_await claim_->take(changes_);
-    const auto all = targets(claimed_logs());
-    co_await fence_.ownership().claim(all);
+    co_await fence_.ownership().claim(targets(claimed_logs()));
   }
 
   // ---- The direction, which each cluster must show while the other is down. A switch has it in its journal.
@@ -307,11 +304,9 @@ class Reversal final : public Operation {
   Async<> undo() {
     auto topics = claimed_logs();
     std::erase_if(topics, [](const TopicFacts* topic) { return is_fenced(topic->destination.config); });
-    const auto all = targets(topics);
-    co_await fence_.lift(all);
-    auto releasing =
-        for_each(changes_, [this](const auto& entry) { return claim_->put_back(entry.first, entry.second.expected); });
-    co_await releasing;
+    co_await fence_.lift(targets(topics));
+    co_await for_each(changes_,
+                      [this](const auto& entry) { return claim_->put_back(entry.first, entry.second.expected); });
   }
 
   Async<> save() {
@@ -345,7 +340,7 @@ class Reversal final : public Operation {
   // A mirror would create the topic too, but without its replication factor and its settings that are not replicated.
   Async<> condemn(TopicFacts& topic) {
     const auto& config = topic.destination.config;
-    auto storing = claim_->update(topic.topic.name, [&](TopicRecord& record) {
+    co_await claim_->update(topic.topic.name, [&](TopicRecord& record) {
       record = in_state(record, State::recopying);
       record.replication_factor = replication_factor_of(topic.destination.metadata);
       for (const auto& key : config.overrides) record.original_configs[key] = config.value(key);
@@ -353,7 +348,6 @@ class Reversal final : public Operation {
       record.original_configs[fence_owner_key] = record.unfenced->flush_ms;
       if (record.unfenced->flush_ms.empty()) record.original_configs.erase(fence_owner_key);
     });
-    co_await storing;
     actions_[topic.topic.name] = Action::remove;
   }
 
@@ -361,26 +355,23 @@ class Reversal final : public Operation {
     const auto& name = topic.topic.name;
     report_.topics[name].state = to_string(State::recopying);
     const auto record = claim_->owned(name);
-    const auto guard = records().guard(name);
-    co_await destination_.delete_topic(name, record.destination_topic_id, guard);
+    co_await destination_.delete_topic(name, record.destination_topic_id, records().guard(name));
     const kafka::TopicShape shape{topic.topic.partitions, record.replication_factor};
     // A mirror would lift the retention only afterwards, and a broker that learns of that late deletes records.
     auto configs = record.original_configs;
     if (record.follows_log_start()) configs["retention.ms"] = configs["retention.bytes"] = "-1";
-    auto creating = apply_config(destination_, name, shape, configs, kafka::AdminMode::apply, nullptr,
-                                 second_choices(topic.source.config));
-    co_await creating;
+    co_await apply_config(destination_, name, shape, configs, kafka::AdminMode::apply, nullptr,
+                          second_choices(topic.source.config));
     const auto created = co_await destination_.topic(name, Freshness::refreshed);
     if (created.id == record.destination_topic_id) throw RetriableError("topic " + name + " is not deleted yet");
   }
 
   // This record is about the deleted topic. A mirror replaces it and keeps its generation.
   Async<> release(TopicFacts& topic) {
-    auto storing = claim_->update(topic.topic.name, [](TopicRecord& record) {
+    co_await claim_->update(topic.topic.name, [](TopicRecord& record) {
       record = in_state(record, State::reversing);
       record.owner.clear();
     });
-    co_await storing;
     changes_.erase(topic.topic.name);
     actions_[topic.topic.name] = Action::fill;
   }
@@ -398,8 +389,7 @@ class Reversal final : public Operation {
       co_await step("recreate", "handing the missing topics to the mirrors", &Reversal::release_missing);
     auto all = targets(with(Action::fill));
     log::info("copying the topics again; if this is interrupted, any mirror continues it", {{"step", "recopy"}});
-    auto admitting = destination_.retry([&](Freshness) { return fence_.admit_writers(all); });
-    co_await admitting;
+    co_await destination_.retry([&](Freshness) { return fence_.admit_writers(all); });
     Topics topics;
     for (const auto* topic : with(Action::fill)) topics.push_back(topic->topic);
     StandIn stand_in(*clusters_, context_.start_mirror);

@@ -21,9 +21,7 @@ class Rollback {
   Async<bool> run() {
     const bool is_decided =
         co_await finishes_within(source_.scheduler(), std::chrono::seconds(15), enter_all(State::cancelling));
-    auto step =
-        run_.final_step("unfence", "lifting the fence", [&] { return is_decided ? finish() : lift_undecided(); });
-    co_await step;
+    co_await run_.final_step("unfence", "lifting the fence", [&] { return is_decided ? finish() : lift_undecided(); });
     if (!is_decided) throw FatalError("the destination does not respond, so the cancellation is not recorded");
     for (const auto& name : foreign_)
       run_.report.warn(found::stays_fenced, {name}, "stays fenced by a promotion to another cluster");
@@ -52,8 +50,7 @@ class Rollback {
 
   Async<> enter_all(State state) {
     const auto topics = owned();
-    auto storing = for_each(topics, [&](const SelectedTopic& topic) { return enter(topic.destination_name, state); });
-    co_await storing;
+    co_await for_each(topics, [&](const SelectedTopic& topic) { return enter(topic.destination_name, state); });
   }
 
   Async<> finish() {
@@ -61,11 +58,9 @@ class Rollback {
     // Without the ACL transactions begin again, and would hang if a previous owner then refused their markers.
     const auto has_acl = [](const FenceTarget& target) { return target.original && target.original->has_acl; };
     if (std::ranges::any_of(fence_targets(destination_, claim_, owned()), has_acl)) co_await claim_.await_exclusive();
-    auto lifting = fence.lift(fence_targets(destination_, claim_, owned()));
-    co_await lifting;
+    co_await fence.lift(fence_targets(destination_, claim_, owned()));
     co_await claim_.await_exclusive();  // until then a previous owner may set the fence again
-    lifting = fence.lift(fence_targets(destination_, claim_, owned()));
-    foreign_ = co_await lifting;
+    foreign_ = co_await fence.lift(fence_targets(destination_, claim_, owned()));
     co_await enter_all(State::mirroring);
   }
 
@@ -73,8 +68,7 @@ class Rollback {
   // others can be lifted without the records. After that, a command that does reach the destination may have committed.
   Async<> lift_undecided() {
     const auto targets = fence_targets(destination_, claim_, owned());
-    auto lifting = for_each(targets, [this](const Fence::Target& target) { return lift_if_open(target); });
-    co_await lifting;
+    co_await for_each(targets, [this](const Fence::Target& target) { return lift_if_open(target); });
   }
 
   Async<> lift_if_open(const Fence::Target& target) {
@@ -117,8 +111,7 @@ class Cancellation final : public Operation {
     for (const auto& topic : topics_) {
       const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      const bool is_final = co_await is_past_commit(topic, *record);
-      if (is_final && record->is_promoted())
+      if (co_await is_past_commit(topic, *record) && record->is_promoted())
         promoted.push_back(topic.name);
       else if (record->source_cluster_id != context_.source.metadata().cluster_id)
         report_.refuse(found::other_source, {topic.name}, "is the copy of cluster " + record->source_cluster_id,
@@ -145,15 +138,14 @@ class Cancellation final : public Operation {
     for (const auto& topic : cancelled_) {
       const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      const bool is_final = co_await is_past_commit(topic, *record);
-      if (is_final) throw FatalError("topic " + topic.name + " has been promoted or recreated meanwhile");
+      if (co_await is_past_commit(topic, *record))
+        throw FatalError("topic " + topic.name + " has been promoted or recreated meanwhile");
       changes[topic.destination_name] = {record, in_state(*record, State::cancelling)};
       if (record->is_promoted()) deleted.push_back({topic.destination_name, 0, {}, {}, {}});
     }
     if (!deleted.empty()) co_await await_transactions(std::move(deleted));
     Claim claim(context_.source.scheduler(), records_);
-    auto step = context_.run.final_step("claim", "recording the cancellation", [&] { return claim.take(changes); });
-    co_await step;
+    co_await context_.run.final_step("claim", "recording the cancellation", [&] { return claim.take(changes); });
     const bool is_open =
         co_await roll_back(context_.run, context_.source, context_.destination, records_, claim, cancelled_);
     for (const auto& topic : cancelled_)
@@ -168,9 +160,8 @@ class Cancellation final : public Operation {
   // A coordinator writes its markers by the topic's name, so those for a deleted topic would land in its new copy.
   Async<> await_transactions(FenceTargets deleted) {
     TransactionWatch watch(context_.destination);
-    auto step = context_.run.step("transactions", "waiting for the transactions of the deleted topics",
-                                  [&] { return require_ended(watch, deleted); });
-    co_await step;
+    co_await context_.run.step("transactions", "waiting for the transactions of the deleted topics",
+                               [&] { return require_ended(watch, deleted); });
   }
 
   static Async<> require_ended(TransactionWatch& watch, const FenceTargets& targets) {

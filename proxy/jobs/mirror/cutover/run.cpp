@@ -67,8 +67,7 @@ Async<> Run::step(std::string name, std::string description, std::function<Async
 Async<> Run::final_step(std::string name, std::string description, std::function<Async<>()> attempt) {
   auto task = repeat(std::move(name), description, std::move(attempt));
   const auto timeout = std::max<Scheduler::Duration>(timeout_, 30s);
-  const bool has_finished = co_await finishes_within(scheduler_, timeout, std::move(task));
-  if (!has_finished) throw timed_out(description, last_error_);
+  if (!co_await finishes_within(scheduler_, timeout, std::move(task))) throw timed_out(description, last_error_);
 }
 
 void require_none(const Problem& problem) {

@@ -19,15 +19,13 @@ Async<> StagedPromotion::take_over() {
 Async<> StagedPromotion::prepare() {
   auto outwaiting = outwait_earlier_command();
   co_await synchronise();
-  auto inspecting = run_.step("inspect", "inspecting the copies", [this] { return find_urgent_topics(); });
-  co_await inspecting;
+  co_await run_.step("inspect", "inspecting the copies", [this] { return find_urgent_topics(); });
   co_await outwaiting;
 }
 
 Async<> StagedPromotion::find_urgent_topics() {
   co_await drain_->inspect_copies();
-  auto noting = for_each(moving_, [this](const SelectedTopic& topic) { return note_if_urgent(topic); });
-  co_await noting;
+  co_await for_each(moving_, [this](const SelectedTopic& topic) { return note_if_urgent(topic); });
   if (!context_.config.acls) co_return;
   std::map<std::string, TopicRecord> copies;
   for (const auto& topic : moving_) copies.emplace(topic.destination_name, claim_->owned(topic.destination_name));
@@ -58,8 +56,7 @@ Async<> StagedPromotion::note_if_urgent(const SelectedTopic& topic) {
 
 Async<std::set<std::string>> StagedPromotion::altered_topics() {
   std::set<std::string> altered;
-  auto noting = for_each(moving_, [&](const SelectedTopic& topic) { return note_if_altered(topic, altered); });
-  co_await noting;
+  co_await for_each(moving_, [&](const SelectedTopic& topic) { return note_if_altered(topic, altered); });
   co_return altered;
 }
 
@@ -85,8 +82,7 @@ Async<> StagedPromotion::measure() {
     if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
     throw FatalError(std::string("a topic was deleted meanwhile: ") + error.what());
   }
-  const auto all = targets();
-  ends_ = co_await fence_.transactions().stable_ends(all);
+  ends_ = co_await fence_.transactions().stable_ends(targets());
 }
 
 Async<> StagedPromotion::await_copies() {
@@ -108,8 +104,7 @@ Async<> StagedPromotion::sync_rest() {
 Async<std::set<std::string>> StagedPromotion::compare() {
   auto growing = drain_->add_partitions();
   auto level = drain_->require_level(ends_);
-  const auto all = targets();
-  const auto ends = co_await fence_.transactions().stable_ends(all);
+  const auto ends = co_await fence_.transactions().stable_ends(targets());
   const bool has_more_partitions = co_await growing;
   if (has_more_partitions) throw RetriableError("a topic got more partitions meanwhile");
 
@@ -137,8 +132,7 @@ Async<> StagedPromotion::commit() {
   co_await store_cutover();
   Topics urgent;
   for (const auto& topic : moving_) (urgent_.contains(topic.name) ? urgent : committed_).push_back(topic);
-  auto admitting = run_.final_step("admit", "admitting the writers", [this] { return admit_writers(); });
-  co_await admitting;
+  co_await run_.final_step("admit", "admitting the writers", [this] { return admit_writers(); });
   if (!urgent.empty()) co_await activate(run_, destination_, records(), *claim_, urgent, Applications::held);
 }
 

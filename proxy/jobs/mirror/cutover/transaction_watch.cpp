@@ -43,8 +43,7 @@ Async<std::vector<std::int64_t>> TransactionWatch::require_no_transactions(const
   for (const auto& target : targets) {
     const auto is_waiting = [&](const auto& one) { return !one.is_ongoing && one.topics.contains(target.name); };
     if (std::ranges::none_of(transactions, is_waiting)) continue;
-    const bool is_writable = co_await has_enough_replicas(client_, target.name);
-    if (is_writable) continue;
+    if (co_await has_enough_replicas(client_, target.name)) continue;
     ending_since_.clear();
     throw RetriableError("transaction markers for " + target.name +
                          " wait for a partition without a leader or enough replicas in sync. Start its brokers");
@@ -82,8 +81,7 @@ Async<> TransactionWatch::require_quiet(const FenceTargets& targets) {
 
 Async<> TransactionWatch::report_unfinished(const FenceTargets& targets, Report& report) {
   const kafka::TransactionFilter unfinished;
-  const auto transactions = co_await client_.transactions(unfinished);
-  for (const auto& transaction : transactions)
+  for (const auto& transaction : co_await client_.transactions(unfinished))
     if (involves(transaction, targets))
       report.warn(found::transaction_hangs, {transaction.id},
                   "began a transaction at the old source that the fence keeps from ending",

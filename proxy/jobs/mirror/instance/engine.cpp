@@ -193,8 +193,8 @@ Async<> Engine::end_abandoned_backfills() {
       ends.push_back(end_backfill(clusters_.destination, clusters_.records, copy, "no mirror selects the topic"));
   }
   for (auto& end : ends) {
-    const bool has_ended = co_await finishes_within(clusters_.scheduler, backfill_stall_max, std::move(end));
-    if (!has_ended) throw FatalError("the replicas of a backfilled copy do not get in sync: check its brokers");
+    if (!co_await finishes_within(clusters_.scheduler, backfill_stall_max, std::move(end)))
+      throw FatalError("the replicas of a backfilled copy do not get in sync: check its brokers");
   }
 }
 
@@ -206,8 +206,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   log_start_task_ = {};
   access_task_ = {};
   co_await end_abandoned_backfills();
-  auto looking = clusters_.source.retry([this](kafka::Freshness) { return topics_.find_hidden_topics(); });
-  co_await looking;
+  co_await clusters_.source.retry([this](kafka::Freshness) { return topics_.find_hidden_topics(); });
   auto access = access_.sync_now();
   const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);
   if ((groups_.is_held() || barrier_.blocks_connector_offsets()) && !topics_.unselected().empty() &&

@@ -138,8 +138,8 @@ Async<> Reporter::store() {
 Async<> Reporter::close() {
   report_task_ = {};
   observe_partitions(true);
-  const bool has_finished = co_await finishes_within(clusters_.scheduler, 5s, store());
-  if (!has_finished) clusters_.warn("cannot store the last progress report: the destination does not respond");
+  if (!co_await finishes_within(clusters_.scheduler, 5s, store()))
+    clusters_.warn("cannot store the last progress report: the destination does not respond");
 }
 
 }  // namespace proxy

@@ -99,8 +99,7 @@ Async<OffsetsByGroup> find_rewinds(kafka::Client& destination, const config::Mir
   }
   OffsetsByGroup rewinds;
   if (copies.empty() || patterns.empty()) co_return rewinds;
-  auto reading = read_group_offsets(destination, {patterns.begin(), patterns.end()});
-  const auto groups = co_await reading;
+  const auto groups = co_await read_group_offsets(destination, {patterns.begin(), patterns.end()});
   for (const auto& [group, offsets] : groups)
     for (const auto& [partition, offset] : offsets) {
       const auto copy = copies.find(partition.topic);

@@ -202,8 +202,7 @@ class MirrorCheck {
     const auto group = clusters_ ? clusters_->group : config_.group;
     if (group.empty()) co_return;
     co_await check_coordinator(source_.client, group, report_);
-    const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(group, Permission::read));
-    if (denied)
+    if (co_await source_.acls.is_denied(source_.client.probe_group(group, Permission::read)))
       source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));
     const auto foreign = co_await foreign_group_problem(source_.client, config_);
     if (!foreign.empty()) report_.add(found::foreign_group, problem, {}, foreign);
@@ -230,8 +229,8 @@ class MirrorCheck {
 
   Async<> check_destination_group(std::string group) {
     if (!destination_.is_usable) co_return;
-    const bool denied = co_await destination_.acls.is_denied(destination_.client.probe_group(group, Permission::read));
-    if (denied) destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group));
+    if (co_await destination_.acls.is_denied(destination_.client.probe_group(group, Permission::read)))
+      destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group));
   }
 
   // Brokers do not list a group that may not be described either.
@@ -242,8 +241,7 @@ class MirrorCheck {
                   "the source lists no group that matches " + pattern + "; it lists only those with a Describe ACL");
       co_return;
     }
-    const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(*name, Permission::describe));
-    if (denied)
+    if (co_await source_.acls.is_denied(source_.client.probe_group(*name, Permission::describe)))
       source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(*name));
     else
       report_.add(found::no_groups, warning, {}, "the source lists no group that matches " + pattern);
@@ -285,8 +283,8 @@ class MirrorCheck {
   }
 
   Async<> check_source_quotas() {
-    const bool denied = co_await source_.acls.is_denied(source_.client.describe_quotas());
-    if (denied) source_.acls.add({problem, "to sync quotas", {Permission::describe_configs}}, cluster_resource);
+    if (co_await source_.acls.is_denied(source_.client.describe_quotas()))
+      source_.acls.add({problem, "to sync quotas", {Permission::describe_configs}}, cluster_resource);
   }
 
   Async<> check_destination_cluster() {
@@ -308,10 +306,9 @@ class MirrorCheck {
     }
     if (!features.has_markers || !permissions.lacks(Permission::cluster_action)) co_return;
     // Whether Alter suffices depends on the broker's version. Partition -1 cannot exist, so nothing is written.
-    auto probe = destination_.acls.is_denied(
-        client.write_markers({records_topic_name, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
-    const bool denied = co_await probe;
-    if (!denied) co_return;
+    if (!co_await destination_.acls.is_denied(
+            client.write_markers({records_topic_name, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr)))
+      co_return;
     report_.marker_obstacle = "the ACL for markers is missing";
     MissingAcls::Need need{warning,
                            "for the markers that fill offset gaps in transactional and compacted topics",

@@ -88,10 +88,9 @@ double seconds_since(Scheduler& scheduler, Scheduler::Time begin) {
 }  // namespace
 
 Async<PartitionWork> sample_work(kafka::Client& source, SourceRange range, std::size_t partitions) {
-  auto pending =
-      source.retry([&](kafka::Freshness freshness) { return sample_once(source, range, partitions, freshness); });
   try {
-    co_return co_await pending;
+    co_return co_await source.retry(
+        [&](kafka::Freshness freshness) { return sample_once(source, range, partitions, freshness); });
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::offset_out_of_range) throw;
   }

@@ -262,9 +262,8 @@ Async<> DestinationWriter::write_markers(const Write& write) {
     co_await scheduler_.sleep(2s);  // lets earlier attempts arrive before their epochs are reused
     throw RetriableError(fmt::format("markers at offset {} failed repeatedly", write.from));
   }
-  auto pending = link_.destination->write_markers(destination_.leader, *markers, [this] { return may_send(); });
   try {
-    co_await pending;
+    co_await link_.destination->write_markers(destination_.leader, *markers, [this] { return may_send(); });
   } catch (const kafka::Error& error) {
     if (!error.is_unsupported()) throw;
     throw unfillable_hole(write.from, error.what());
@@ -305,9 +304,7 @@ Async<> DestinationWriter::write_pipelined(InFlight& sent) {
   auto response = link_.destination->write_pipelined(destination_.leader, std::move(request), guard);
   std::exception_ptr error;
   try {
-    auto confirming =
-        has_several_holes ? confirm_holes(sent.write.to, response) : confirm_append(sent.write.to, response);
-    co_await confirming;
+    co_await (has_several_holes ? confirm_holes(sent.write.to, response) : confirm_append(sent.write.to, response));
     id_.markers_written(sent.write.to);
     sent.is_appended = true;
     changed_.notify();

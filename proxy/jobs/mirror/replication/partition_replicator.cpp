@@ -164,8 +164,7 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   co_await check_truncation(logs.source, last_sent_);
   const auto end = co_await find_stable_end(link_, logs.destination);
   // A failover changes the record and then fences the producer id, so one of the two stops this replicator.
-  const bool is_mirrored = co_await link_.destination->is_still_mirrored();
-  if (!is_mirrored) throw RetriableError("the topic is no longer mirrored");
+  if (!co_await link_.destination->is_still_mirrored()) throw RetriableError("the topic is no longer mirrored");
   const auto uncompacted = misplacement_risk() != nullptr ? last_pipelined_->offsets : OffsetRange();
   tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint, uncompacted);
   if (last_pipelined_) {
@@ -316,8 +315,7 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
   if (link_.context.was_processed && link_.settings->is_purged_by_applications() &&
       log_start > link_.settings->initial_offset(link_.name.partition)) {
-    const bool was_processed = co_await link_.context.was_processed(link_.name, log_start);
-    if (was_processed) progress_.application_purged_up_to(log_start);
+    if (co_await link_.context.was_processed(link_.name, log_start)) progress_.application_purged_up_to(log_start);
   }
   progress_.source_deleted_up_to(log_start);
   const auto target = std::min(start, write_limit());

@@ -41,8 +41,7 @@ Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::str
     co_await records.refresh();
     const auto record = records.find(copy);
     if (!record || !is_backfill(record->state)) co_return;
-    const bool is_current = co_await is_record_current(destination, copy, record->destination_topic_id);
-    if (!is_current) co_return;
+    if (!co_await is_record_current(destination, copy, record->destination_topic_id)) co_return;
     auto next = State::replicating;
     if (record->state == State::backfilling) {
       warn_of_early_end(record->source_topic, reason);
@@ -54,8 +53,7 @@ Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::str
       if (!missing.empty()) continue;
       next = State::mirroring;
     }
-    auto storing = records.replace(copy, record, in_state(*record, next));
-    const auto stored = co_await storing;
+    const auto stored = co_await records.replace(copy, record, in_state(*record, next));
     if (stored == TopicRecords::Stored::refused)
       throw RetriableError("its topic record is refused: " + records.refusal());
     if (stored == TopicRecords::Stored::yes && next == State::mirroring)

@@ -24,10 +24,8 @@ Async<> ConfigSync::alter(kafka::Configs desired, kafka::Configs fallbacks, kafk
     if (retains_less(key, value, destination.value(key)))
       clusters_.warn(fmt::format("topic {}: lowering {} of the copy from {} to {}, as at the source", topic_.name, key,
                                  destination.value(key), value));
-  auto pending = apply_config(clusters_.destination, topic_.destination_name, std::nullopt, missing,
-                              kafka::AdminMode::apply, guard, fallbacks);
-  const auto adjustments = co_await pending;
-  keep(adjustments);
+  keep(co_await apply_config(clusters_.destination, topic_.destination_name, std::nullopt, missing,
+                             kafka::AdminMode::apply, guard, fallbacks));
   missing = changes(desired, destination);
   altered_at_ = scheduler.now();
   if (missing.empty()) co_return;

@@ -209,15 +209,12 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
     // The copies are read before the source, because a copy's end also advances over records that the source has
     // purged. In this order, such records were purged before the watermarks are read, so their output lies below the
     // watermarks. look_at_source() detects a later purge.
-    auto looking = look_at_all(awaited, [this](Awaited& one) { return look_at_copy(one); });
-    co_await looking;
-    looking = look_at_all(awaited, [this](Awaited& one) { return look_at_source(one); });
-    co_await looking;
+    co_await look_at_all(awaited, [this](Awaited& one) { return look_at_copy(one); });
+    co_await look_at_all(awaited, [this](Awaited& one) { return look_at_source(one); });
     const bool is_late = is_time_up();
-    if (is_late && wait == Wait::offsets) {
-      looking = look_at_all(awaited, [this](Awaited& one) { return look_for_output(one); });
-      co_await finishes_within(scheduler, 2s, std::move(looking));
-    }
+    if (is_late && wait == Wait::offsets)
+      co_await finishes_within(scheduler, 2s,
+                               look_at_all(awaited, [this](Awaited& one) { return look_for_output(one); }));
     std::erase_if(awaited, [&](const Awaited& one) {
       if (one.was_purged && wait == Wait::emptying) {
         emptied[one.partition.topic] = Gap::overtaken;
@@ -239,8 +236,7 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
     if (awaited.empty() && !is_late && !purged.empty()) co_return std::nullopt;
     if (awaited.empty()) break;
     if ((wait == Wait::offsets || wait == Wait::connector_offsets) && scheduler.now() > began_at + 1s) {
-      looking = look_at_all(awaited, [this](Awaited& one) { return look_for_transaction(one); });
-      co_await looking;
+      co_await look_at_all(awaited, [this](Awaited& one) { return look_for_transaction(one); });
     }
     if (wait == Wait::offsets) report_holds(awaited);
     if (wait == Wait::connector_offsets) note_obstacles(awaited, began_at);

@@ -12,9 +12,8 @@ Async<std::int64_t> copied_up_to(MirrorClusters& clusters, const SelectedTopic& 
   if (const auto* owned = find_owned(name); owned != nullptr && owned->copy == topic.destination_id)
     if (owned->has_diverged()) throw DivergedError(to_string(name) + " is not a copy of the source");
   const auto link = clusters.link(name, std::move(settings));
-  auto pending = clusters.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
   try {
-    co_return co_await pending;
+    co_return co_await clusters.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
   } catch (const FatalError& error) {
     throw BlockedError(to_string(name) + ": " + error.what());  // the other partitions continue
   }

@@ -71,8 +71,7 @@ Async<std::int64_t> DelayedDeletions::due(TopicPartition partition, std::shared_
   const auto offset = entry.start.update(source_start, now, settings->log_start_delay);
   if (entry.start.seen != entries_.at(partition).start.seen || now - entry.stored_at > renewal_interval.count()) {
     try {
-      auto storing = topic_.put(key, serialize_deletions(copy, entry.start, now));
-      co_await storing;
+      co_await topic_.put(key, serialize_deletions(copy, entry.start, now));
     } catch (const std::runtime_error& error) {
       thread_local log::Limit limit;
       limit.write(log::Level::warn, "cannot store the time of a deletion, so a restart extends log_start_delay",

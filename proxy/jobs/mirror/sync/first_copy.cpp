@@ -107,9 +107,8 @@ Async<bool> can_pad_compacted(MirrorClusters& clusters, const SelectedTopic& top
 // A KRaft broker reports a value before its logs use it, but applies one change before it reports the next. So the
 // dirty ratio is set last, and vouches for segment.ms.
 Async<> begin_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic, kafka::SendGuard guard) {
-  auto pending = clusters.destination.alter_config(topic.destination_name, {{{"segment.ms", "1"}}},
-                                                   kafka::AdminMode::apply, std::move(guard));
-  co_await pending;
+  co_await clusters.destination.alter_config(topic.destination_name, {{{"segment.ms", "1"}}}, kafka::AdminMode::apply,
+                                             std::move(guard));
   co_await await_setting(clusters, topic, "segment.ms", 1);
 }
 

@@ -26,9 +26,8 @@ Async<std::int64_t> batch_boundary(kafka::Client& source, TopicPartition partiti
 Async<std::int64_t> find_start_offset(kafka::Client& source, TopicPartition partition, config::Start start,
                                       verification::ReadBudget& budget) {
   constexpr std::array<std::int64_t, 3> windows{2, 100, 10'000};
-  auto pending =
-      source.retry([&](kafka::Freshness freshness) { return batch_boundary(source, partition, start, freshness); });
-  const auto boundary = co_await pending;
+  const auto boundary = co_await source.retry(
+      [&](kafka::Freshness freshness) { return batch_boundary(source, partition, start, freshness); });
   const auto log_start = co_await source.offset(partition, kafka::OffsetSpec::log_start);
   const verification::Log log{source, partition, "source"};
   verification::ReadShare share{budget};

@@ -242,8 +242,7 @@ Async<kafka::Nothing> ListKeeper::write() {
   // Offsets have not waited for such a topic since its commit point, which comes seconds before it can be measured.
   if (clusters_.holds_offsets() && std::ranges::any_of(entries, is_newly_outgrown))
     co_await store_safe_offsets(clusters_, store_, Overtaking::may_have_begun);
-  const bool is_stored = co_await store_.put(std::move(writes));
-  if (!is_stored) {
+  if (!co_await store_.put(std::move(writes))) {
     refused_until_ = now + 1min;  // brokers log each denied request
     throw BlockedError("the destination refuses __mirrorpid_progress");
   }

@@ -36,8 +36,7 @@ Async<std::optional<codec::RecordBatchHeader>> batch_at(kafka::Client& client, c
 Async<> LogStartSync::run(std::function<CopiedPartitions()> copied) {
   for (;;) {
     co_await clusters_.scheduler.sleep(15s);
-    const auto partitions = copied();
-    co_await start_round(partitions);
+    co_await start_round(copied());
   }
 }
 
@@ -133,8 +132,7 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   before = co_await await_barrier(partition, settings, copy_start, before);
   if (before <= copy_start) co_return;
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
-  auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
-  co_await pending;
+  co_await clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
   note_held(before);
   if (!is_early) co_return;
   deleted_within_retention_ += static_cast<std::uint64_t>(before - copy_start);

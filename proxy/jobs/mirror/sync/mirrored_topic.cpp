@@ -185,9 +185,8 @@ Async<> MirroredTopic::end_hopeless_backfill(const TopicRecord& record) {
                             (topic_.destination_partitions > topic_.partitions || is_source_recreated(record, topic_));
   if (!is_recreated && (record.state != TopicRecord::State::backfilling || !backfill_.is_stalled())) co_return;
   if (settings_) settings_->backfilled.clear();
-  auto ending = end_backfill(clusters_.destination, records_, topic_.destination_name,
-                             is_recreated ? "the source topic was recreated" : "a partition does not advance");
-  co_await ending;
+  co_await end_backfill(clusters_.destination, records_, topic_.destination_name,
+                        is_recreated ? "the source topic was recreated" : "a partition does not advance");
   phase_ = TopicRecord::State::mirroring;
   throw OutdatedRecord();
 }
@@ -245,9 +244,8 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source, Retention retent
   const auto adjustments = co_await create_copy(clusters_.config, client, topic_.destination_name, original, source,
                                                 policy, kafka::AdminMode::apply);
   configs_.keep(adjustments);
-  auto pending =
-      client.retry([&](kafka::Freshness freshness) { return client.topic(topic_.destination_name, freshness); });
-  const auto created = co_await pending;
+  const auto created = co_await client.retry(
+      [&](kafka::Freshness freshness) { return client.topic(topic_.destination_name, freshness); });
   topic_.destination_id = created.id;
   topic_.destination_partitions = created.partitions();
   log::info("created a topic at the destination",
@@ -303,8 +301,8 @@ Async<> MirroredTopic::advance_backfill(const kafka::TopicConfig& destination) {
 }
 
 Async<> MirroredTopic::add_partitions() {
-  auto pending = clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions, keeper_.guard());
-  const bool has_added = co_await pending;
+  const bool has_added =
+      co_await clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions, keeper_.guard());
   topic_.destination_partitions = topic_.partitions;
   if (has_added)
     log::info("added partitions at the destination",
@@ -317,8 +315,7 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
   if (keeper_.has_changed()) throw OutdatedRecord();
   const auto holds = keeper_.guard();
   if (keeper_.current()->state == TopicRecord::State::rolling) co_await begin_rolling_config(clusters_, topic_, holds);
-  auto pending = configs_.alter(desired(source), second_choices(source), destination, holds);
-  co_await pending;
+  co_await configs_.alter(desired(source), second_choices(source), destination, holds);
 }
 
 kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {

@@ -25,8 +25,7 @@ Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::option
   if (may_belong_to_others(clusters_.config, topic_, record)) {
     constexpr auto position_patience = 10s;
     const bool was_empty = co_await is_empty();
-    const bool is_of_others = co_await clusters_.is_of_others(topic_, record);
-    if (is_of_others) co_return Verdict::of_others;
+    if (co_await clusters_.is_of_others(topic_, record)) co_return Verdict::of_others;
     if (!unknown_since_) unknown_since_ = clusters_.scheduler.now();
     if (!record && was_empty && clusters_.scheduler.now() < *unknown_since_ + position_patience)
       co_return Verdict::unknown;

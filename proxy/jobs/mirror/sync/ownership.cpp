@@ -19,8 +19,7 @@ namespace {
 Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
                            std::shared_ptr<const TopicSettings> settings) {
   const auto link = clusters.link(partition, std::move(settings));
-  auto pending = clusters.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
-  const auto end = co_await pending;
+  const auto end = co_await clusters.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
   const auto copy = clusters.at_destination(partition);
   const auto source_start = co_await clusters.source.offset(partition, kafka::OffsetSpec::log_start);
   const auto copy_start = co_await clusters.destination.offset(copy, kafka::OffsetSpec::log_start);
@@ -56,8 +55,8 @@ Async<LogContents> contents_of(MirrorClusters& clusters, TopicPartition partitio
     co_return LogContents::foreign;
   }
   const auto link = clusters.link(partition, settings);
-  auto pending = clusters.destination.retry([&](kafka::Freshness age) { return shows_copy(link, {start, end}, age); });
-  const bool is_copy = co_await pending;
+  const bool is_copy =
+      co_await clusters.destination.retry([&](kafka::Freshness age) { return shows_copy(link, {start, end}, age); });
   co_return is_copy ? LogContents::copied : LogContents::emptied;
 }
 

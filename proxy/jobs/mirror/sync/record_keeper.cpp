@@ -87,8 +87,7 @@ Async<bool> RecordKeeper::store(const TopicRecord& record) {
     const auto current = co_await clusters_.destination.topic(topic_.destination_name, kafka::Freshness::refreshed);
     if (current.id != record.destination_topic_id) throw RetriableError("the destination topic was recreated");
   }
-  auto pending = records_.replace(topic_.destination_name, seen_record_, record);
-  const auto stored = co_await pending;
+  const auto stored = co_await records_.replace(topic_.destination_name, seen_record_, record);
   if (stored == TopicRecords::Stored::outdated) throw OutdatedRecord();
   if (stored == TopicRecords::Stored::yes) seen_record_ = record;
   co_return stored == TopicRecords::Stored::yes;
@@ -144,8 +143,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   }
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
   if (is_compacted(source) && !record.initial_offsets.empty() && !record.existed_before) {
-    const bool can_pad = co_await can_pad_compacted(clusters_, topic_);
-    if (can_pad) record.state = TopicRecord::State::padding;
+    if (co_await can_pad_compacted(clusters_, topic_)) record.state = TopicRecord::State::padding;
   }
   // A copy that is taken over during its backfill still lacks replicas.
   if (seen_record_ && seen_record_->destination_topic_id == topic_.destination_id && seen_record_->replicas) {

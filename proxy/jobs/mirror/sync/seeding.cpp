@@ -156,8 +156,8 @@ Async<std::string> replica_refusal(kafka::Client& destination, std::string topic
   const kafka::FetchRequest request{co_await destination.offset(partition, OffsetSpec::high_watermark)};
   for (const auto deadline = scheduler.now() + std::chrono::seconds(20);;) {
     try {
-      const auto replicas = co_await replicas_of(destination, partition);
-      for (const auto& replica : replicas) co_await destination.fetch(partition, replica, request);
+      for (const auto& replica : co_await replicas_of(destination, partition))
+        co_await destination.fetch(partition, replica, request);
       co_return "";
     } catch (const kafka::Error& error) {
       if (error.code() != kafka::Code::not_leader_or_follower)
@@ -171,9 +171,9 @@ Async<std::string> replica_refusal(kafka::Client& destination, std::string topic
 }  // namespace
 
 Async<HoleSurvey> survey_holes(kafka::Client& source, TopicPartition partition) {
-  auto pending = source.retry([&](kafka::Freshness freshness) { return survey_once(source, partition, freshness); });
   try {
-    co_return co_await pending;
+    co_return co_await source.retry(
+        [&](kafka::Freshness freshness) { return survey_once(source, partition, freshness); });
   } catch (const std::runtime_error&) {
     co_return HoleSurvey();  // markers always work, and the partition's replicator reports the error
   }
@@ -244,8 +244,7 @@ Async<std::optional<std::int32_t>> replica_with_padding(kafka::Client& destinati
   KafkaLog<> log(destination, partition);
   for (const auto& replica : replicas) {
     const LogView view{destination.scheduler(), log, replica, true, "destination"};
-    const bool is_padded = co_await has_padding(view, start, end);
-    if (is_padded) co_return replica.node;
+    if (co_await has_padding(view, start, end)) co_return replica.node;
   }
   co_return std::nullopt;
 }

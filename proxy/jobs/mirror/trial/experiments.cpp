@@ -65,8 +65,7 @@ Async<> Experiments::repeat(std::function<Async<>()> attempt) {
 }
 
 Async<> Experiments::set(Configs values) {
-  auto altering = repeat([&] { return alter_topic(client_, topic_, values); });
-  co_await altering;
+  co_await repeat([&] { return alter_topic(client_, topic_, values); });
   const auto ignored = co_await await_settings(client_, topic_, values);
   if (!ignored.empty()) throw FatalError(describe_ignored(ignored));
 }
@@ -94,9 +93,8 @@ Experiments::Restriction Experiments::create() {
 
   const auto desired = desired_config(source, policy);
   auto created = co_await client_.describe_config(topic_);
-  auto altering = apply_config(client_, topic_, std::nullopt, adjustments.changes(desired, created), AdminMode::apply,
-                               nullptr, second_choices(source));
-  const auto more = co_await altering;
+  const auto more = co_await apply_config(client_, topic_, std::nullopt, adjustments.changes(desired, created),
+                                          AdminMode::apply, nullptr, second_choices(source));
   for (const auto& one : more) adjustments.add(all.emplace_back(one));
   const auto ignored = co_await await_settings(client_, topic_, adjustments.changes(desired, created));
 
@@ -127,10 +125,9 @@ Experiments::Restriction Experiments::write_records() {
 Experiments::Restriction Experiments::resend() {
   const auto batch = plain_.signed_batch(records());
   co_await plain_.append(records());
-  const bool is_duplicated = co_await plain_.is_appended(batch);
-  if (is_duplicated) throw FatalError("the broker appended the batch twice");
-  const bool is_gap_accepted = co_await plain_.is_appended(plain_.signed_batch(records(), 2));
-  if (is_gap_accepted) throw FatalError("the broker appended a batch whose predecessor is missing");
+  if (co_await plain_.is_appended(batch)) throw FatalError("the broker appended the batch twice");
+  if (co_await plain_.is_appended(plain_.signed_batch(records(), 2)))
+    throw FatalError("the broker appended a batch whose predecessor is missing");
   co_return "";
 }
 
@@ -164,16 +161,14 @@ Experiments::Restriction Experiments::pad() {
   co_await padded_.delete_before(padded_.end());
   co_await padded_.append(make_padding(padding_count_max(size_max)));
   const auto start = padded_.end();
-  auto deleting = repeat([&] { return padded_.delete_before(start); });
-  co_await deleting;
+  co_await repeat([&] { return padded_.delete_before(start); });
   co_await padded_.append(records());
   co_await padded_.read(start);
   co_return "";
 }
 
 Experiments::Restriction Experiments::add_partition() {
-  auto adding = client_.retry([&](Freshness) { return client_.create_partitions(topic_, partitions + 1, nullptr); });
-  co_await adding;
+  co_await client_.retry([&](Freshness) { return client_.create_partitions(topic_, partitions + 1, nullptr); });
   const TopicPartition added{topic_, partitions};
   co_await client_.offset(added, kafka::OffsetSpec::high_watermark);
   co_return "";
@@ -204,9 +199,8 @@ Experiments::Restriction Experiments::seed() {
   log::info("waiting for the log cleaner");
   for (const auto deadline = scheduler.now() + cleaner_patience;;) {
     co_await scheduler.sleep(500ms);
-    auto looking =
-        client_.retry([&](Freshness) { return replica_with_padding(client_, seeded_.partition(), seed_end); });
-    const auto broker = co_await looking;
+    const auto broker =
+        co_await client_.retry([&](Freshness) { return replica_with_padding(client_, seeded_.partition(), seed_end); });
     if (!broker) co_return "";
     if (scheduler.now() > deadline)
       co_return fmt::format(
@@ -226,12 +220,10 @@ Experiments::Restriction Experiments::fence() {
   co_await plain_.take_over();
   std::exception_ptr error;
   try {
-    auto refusing = repeat([&] { return fence.refuse_records(targets); });
-    co_await refusing;
-    auto closing = repeat([&] { return fence.refuse_markers(targets); });
-    co_await closing;
-    const bool is_open = co_await plain_.is_appended(plain_.signed_batch(records()));
-    if (is_open) throw FatalError(fmt::format("the broker reports {}=0, but appends records", fence_key));
+    co_await repeat([&] { return fence.refuse_records(targets); });
+    co_await repeat([&] { return fence.refuse_markers(targets); });
+    if (co_await plain_.is_appended(plain_.signed_batch(records())))
+      throw FatalError(fmt::format("the broker reports {}=0, but appends records", fence_key));
   } catch (const std::runtime_error&) {
     error = std::current_exception();
   }
@@ -256,13 +248,11 @@ Experiments::Restriction Experiments::seal() {
   TopicRecord record;
   record.source_cluster_id = pretended_source;
   cutover::Report report;
-  auto sealing =
-      client_.retry([&](Freshness) { return cutover::seal(client_, plain_.partition(), record, nullptr, report); });
-  co_await sealing;
+  co_await client_.retry(
+      [&](Freshness) { return cutover::seal(client_, plain_.partition(), record, nullptr, report); });
   if (!report.findings.all().empty()) throw FatalError(report.findings.all().front().text());
   co_await plain_.take_over();
-  const bool is_open = co_await plain_.is_appended(late);
-  if (is_open) throw FatalError("the broker appended a batch with an older producer epoch");
+  if (co_await plain_.is_appended(late)) throw FatalError("the broker appended a batch with an older producer epoch");
   co_return "";
 }
 
@@ -283,8 +273,7 @@ Experiments::Restriction Experiments::change_settings() {
   for (const auto& setting : values) {
     const Configs one{setting};
     try {
-      auto altering = repeat([&] { return alter_topic(client_, topic_, one); });
-      co_await altering;
+      co_await repeat([&] { return alter_topic(client_, topic_, one); });
     } catch (const kafka::Error& error) {
       if (error.is_retriable() || error.is_authorization_failure()) throw;
       refused.push_back(setting.first);
@@ -314,10 +303,8 @@ Experiments::Restriction Experiments::backfill() {
   const auto metadata = co_await client_.topic(topic_, Freshness::refreshed);
   const auto config = co_await client_.describe_config(topic_);
   const auto replicas = replicas_of(metadata, config, {holes_.partition().partition});
-  auto shrinking = repeat([&] { return shrink(replicas); });
-  co_await shrinking;
-  auto restoring = repeat([&] { return restore(replicas); });
-  co_await restoring;
+  co_await repeat([&] { return shrink(replicas); });
+  co_await repeat([&] { return restore(replicas); });
   co_return "";
 }
 

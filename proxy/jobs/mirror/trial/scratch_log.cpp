@@ -35,8 +35,7 @@ ScratchLog::Batch ScratchLog::signed_batch(Batch batch, std::int32_t skipped) co
 
 Async<> ScratchLog::append(Batch batch) {
   sign_batch(batch, id_);
-  auto pending = client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
-  co_await pending;
+  co_await client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
   end_ += codec::load<codec::RecordBatchHeader>(batch).record_count;
 }
 

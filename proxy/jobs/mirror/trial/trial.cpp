@@ -45,8 +45,7 @@ Async<Verdict> run_trial(const config::Mirror& config, kafka::Client& destinatio
   const auto topic = scratch_name(destination.scheduler());
   co_await destination.connect(kafka::Use::write);
   Experiments scratch(config, destination, topic);
-  const auto plan = plan_of(scratch, topic);
-  co_return co_await run_plan(plan, destination, is_interrupted);
+  co_return co_await run_plan(plan_of(scratch, topic), destination, is_interrupted);
 }
 
 void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report) {

@@ -16,8 +16,8 @@ struct SourceWithoutGroup final : KafkaLog<SourceLog> {
 Async<std::int64_t> inspect_partition(MirrorClusters& clusters, TopicPartition partition,
                                       std::shared_ptr<const TopicSettings> settings) {
   auto link = clusters.link(partition, std::move(settings));
-  const bool has_groups = co_await may_have_groups(clusters.source);
-  if (!has_groups) link.source = std::make_unique<SourceWithoutGroup>(clusters.source, partition);
+  if (!co_await may_have_groups(clusters.source))
+    link.source = std::make_unique<SourceWithoutGroup>(clusters.source, partition);
   co_return co_await inspect_copy(link);
 }
 

@@ -32,8 +32,7 @@ class GroupComparer {
     if (config_.groups.empty() || topics_.empty()) co_return result_;
     auto pending = may_have_groups(destination_);
     auto listing = source_.retry([this](kafka::Freshness) { return list_all_groups(source_); });
-    const bool has_groups = co_await may_have_groups(source_);
-    if (!has_groups) co_return result_;
+    if (!co_await may_have_groups(source_)) co_return result_;
     const auto listed = co_await listing;
     destination_has_groups_ = co_await pending;
     std::map<std::string, Async<>> comparisons;

@@ -57,8 +57,7 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
   Topics topics;
   for (std::size_t i = 0; i < selected.size(); ++i) {
     try {
-      auto topic = co_await descriptions.result(i);
-      topics.emplace(selected[i].name, std::move(topic));
+      topics.emplace(selected[i].name, co_await descriptions.result(i));
     } catch (const std::runtime_error& error) {
       verdict.failures[selected[i].name] = error.what();
     }
@@ -105,8 +104,8 @@ Async<> confirm_tombstones(kafka::Client& destination, const Topics& topics, Ver
         verdict.differences[name] > 0)
       continue;
     try {
-      const bool is_stored = co_await set_missed_tombstones(records, topic.selected.destination_name, false);
-      if (!is_stored) throw std::runtime_error(records.refusal());
+      if (!co_await set_missed_tombstones(records, topic.selected.destination_name, false))
+        throw std::runtime_error(records.refusal());
     } catch (const std::runtime_error& error) {
       verdict.failures[name] = fmt::format("it lacks no tombstone, but that cannot be recorded: {}", error.what());
     }

@@ -55,10 +55,8 @@ class Authentication {
   }
 
   asio::awaitable<Result<>> negotiate() {
-    const BrokerConnection::WriteBody write = [&](codec::Writer& body, codec::Version) {
-      body.string(login_.mechanism);
-    };
-    const auto response = co_await broker_.ask(sasl_handshake, write);
+    const auto response = co_await broker_.ask(
+        sasl_handshake, [&](codec::Writer& body, codec::Version) { body.string(login_.mechanism); });
     if (!response) co_return response.error();
     if (response->fields["ErrorCode"].number == codec::to_wire(codec::Code::none)) co_return Result<>{};
     std::string offered;
@@ -99,10 +97,9 @@ class Authentication {
   }
 
   asio::awaitable<Result<>> send(const std::string& message) {
-    const BrokerConnection::WriteBody write = [&](codec::Writer& body, codec::Version) {
+    const auto response = co_await broker_.ask(sasl_authenticate, [&](codec::Writer& body, codec::Version) {
       body.bytes(std::as_bytes(std::span(message))).no_tags();
-    };
-    const auto response = co_await broker_.ask(sasl_authenticate, write);
+    });
     if (!response) co_return response.error();
     if (response->fields["ErrorCode"].number != codec::to_wire(codec::Code::none))
       co_return refusal(fmt::format("login refused: {}", response->fields["ErrorMessage"].text()));

@@ -269,11 +269,9 @@ Async<Nothing> WireBroker::reassign(const TopicPartition& partition, std::vector
     if (error.is_retriable()) throw;  // a cluster that refuses the list must still get its replicas
   }
   if (is_removing) {
-    auto cancelling = submit<AlterPartitionReassignments>(key, {{}, guard});
-    co_await cancelling;
+    co_await submit<AlterPartitionReassignments>(key, {{}, guard});
   }
-  auto assigning = submit<AlterPartitionReassignments>(std::move(key), {std::move(replicas), std::move(guard)});
-  co_return co_await assigning;
+  co_return co_await submit<AlterPartitionReassignments>(std::move(key), {std::move(replicas), std::move(guard)});
 }
 
 Async<Nothing> WireBroker::alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,

@@ -68,9 +68,8 @@ Async<> Fetcher::exchange() {
   std::size_t expected = 0;
   for (const auto& entry : in_flight_)
     expected = std::min(message.size_max, expected + static_cast<std::size_t>(entry.item.request.size_max));
-  auto pending =
-      channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
-  const auto response = co_await pending;
+  const auto response =
+      co_await channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
   if (quota_.note_response(response->fields, response->bytes.size(), expected)) {
     const auto now = channel_.scheduler().now();
     paused_until_ = now + throttle_time_of(response->fields);
