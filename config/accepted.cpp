@@ -13,7 +13,7 @@ namespace {
 Parsed<std::vector<std::string>> parse_codes(std::string_view text, const char* job,
                                              const std::vector<std::string>& acceptable) {
   auto codes = split_list(text);
-  const auto is_acceptable = [&](const std::string& code) { return std::ranges::count(acceptable, code) > 0; };
+  const auto is_acceptable = [&](const std::string& code) { return std::ranges::contains(acceptable, code); };
   if (std::ranges::all_of(codes, is_acceptable)) return codes;
   return std::unexpected(
       fmt::format("is not a finding that a {} can accept: use {}", job, fmt::join(acceptable, ", ")));
@@ -38,7 +38,7 @@ void read_accepted(Reader& reader, const Section& section, Copy& copy, ParseCode
   const Entry* entry = section.find("accept");
   if (entry == nullptr) return;
   const auto add = [&](const YamlNode& node) {
-    if (const auto codes = reader.read(node, parse)) copy.accepted.insert(codes->value.begin(), codes->value.end());
+    if (const auto codes = reader.read(node, parse)) copy.accepted.insert_range(codes->value);
   };
   if (entry->value->kind != YamlNode::Kind::list) return add(*entry->value);
   for (const auto& item : entry->value->items) add(*item);

@@ -25,7 +25,7 @@ bool is_librdkafka_text(std::string_view key) {
                                        "ssl.ca.location",
                                        "ssl.certificate.location",
                                        "ssl.key.location"};
-  return std::ranges::find(keys, key) != std::end(keys);
+  return std::ranges::contains(keys, key);
 }
 
 // Both clients know the two passwords, so the other keys decide how those are read.

@@ -1,5 +1,6 @@
 #include "config/config_providers.hpp"
 
+#include <algorithm>
 #include <boost/regex.hpp>
 #include <expected>
 #include <filesystem>
@@ -42,7 +43,7 @@ class Providers {
       if (end == std::string_view::npos) break;
       const std::string variable(text.substr(begin + 2, end - begin - 2));
       const auto name = variable.substr(0, variable.find(':'));
-      if (name != variable && std::ranges::count(names_, name) > 0) {
+      if (name != variable && std::ranges::contains(names_, name)) {
         // Messages quote the variable, which must not have swallowed a later JAAS option.
         if (variable.find_first_of("=\"'") != std::string::npos)
           return std::unexpected("a variable lacks its closing brace");

@@ -1,6 +1,7 @@
 #include "mapping/next_translation.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -21,8 +22,8 @@ class TableBuilder {
     std::uint32_t index = 0;
     for (const auto& [name, topic] : handover_.topics) {
       for (const auto& writer : topic.writers) add({index, writer.partition}, writer);
-      for (std::size_t i = 0; i < topic.cutover.size(); ++i)
-        tables_.cutovers.push_back({{index, static_cast<std::int32_t>(i)}, handover_.term, topic.cutover[i]});
+      for (const auto& [partition, offset] : std::views::enumerate(topic.cutover))
+        tables_.cutovers.push_back({{index, static_cast<std::int32_t>(partition)}, handover_.term, offset});
       ++index;
     }
     for (const auto& entry : sequences_) tables_.sequences.push_back(entry.second);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ranges>
 
 #include "config/parse.hpp"
 
@@ -160,8 +161,7 @@ class ConnectionConverter {
 }  // namespace
 
 bool Connection::agrees_with(const Connection& other) const {
-  return client == other.client &&
-         std::set(servers.begin(), servers.end()) == std::set(other.servers.begin(), other.servers.end());
+  return client == other.client && std::ranges::to<std::set>(servers) == std::ranges::to<std::set>(other.servers);
 }
 
 Connection convert_source(const Connector& connector, Ledger& ledger) {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include "config/conversion/forms.hpp"
 #include "config/parse.hpp"
@@ -29,7 +30,7 @@ bool is_shared_key(std::string_view key) {
   constexpr std::string_view prefixes[] = {
       "topics.",          "groups.",           "sync.", "emit.", "refresh.", "replication.policy.",
       "config.providers", "config.properties."};
-  return std::ranges::count(names, key) > 0 || key.ends_with(".filter.class") ||
+  return std::ranges::contains(names, key) || key.ends_with(".filter.class") ||
          std::ranges::any_of(prefixes, [&](auto prefix) { return key.starts_with(prefix); });
 }
 
@@ -122,7 +123,7 @@ void read_dedicated(const Field& file, Reading& reading) {
   auto* clusters = properties.find("clusters");
   if (clusters == nullptr || !clusters->expect_literal()) return;
   const auto listed = split_at_commas(clusters->value);
-  const std::set<std::string> aliases(listed.begin(), listed.end());
+  const auto aliases = std::ranges::to<std::set>(listed);
   if (aliases.size() > clusters_max)
     return clusters->refuse("It lists more than 200 clusters. Import fewer at a time.");
   for (const auto& alias : aliases)

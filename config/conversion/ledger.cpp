@@ -54,7 +54,7 @@ bool has_printable_key(const Setting& setting) {
   if (setting.is_known || setting.kind != Setting::Kind::text) return true;
   constexpr std::string_view single_words[] = {"acks", "clusters",   "enabled", "groups", "listeners",
                                                "name", "predicates", "retries", "topics", "transforms"};
-  if (std::ranges::count(single_words, setting.key) > 0) return true;
+  if (std::ranges::contains(single_words, setting.key)) return true;
   return !setting.value.empty() && !setting.value.starts_with('=') && setting.key.contains('.');
 }
 
@@ -115,7 +115,7 @@ Setting& Ledger::derive(std::string value, std::vector<Setting*> parts) {
 }
 
 void Ledger::note(std::string text) {
-  if (std::ranges::find(notes_, text) == notes_.end()) notes_.push_back(std::move(text));
+  if (!std::ranges::contains(notes_, text)) notes_.push_back(std::move(text));
 }
 
 bool Ledger::has_refusal() const {

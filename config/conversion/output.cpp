@@ -42,7 +42,7 @@ void emit_cluster(YAML::Emitter& out, const std::string& alias, const Connection
     for (const auto& [key, value] : connection.client) file.text += property_line(key, value);
     emit_text(out, "client_file", file.name);
     folder.files.push_back(std::move(file));
-    folder.secret_files.insert(connection.secret_files.begin(), connection.secret_files.end());
+    folder.secret_files.insert_range(connection.secret_files);
   }
   out << YAML::EndMap;
 }

@@ -148,7 +148,7 @@ TopicSelection convert_topics(const Connector& source, Ledger& ledger) {
   if (const auto returning = returning_topics(name_part(target_alias), separator, is_identity))
     always.push_back(*returning);
   for (auto& pattern : always)
-    if (std::ranges::count(selection.exclude, pattern) == 0) selection.exclude.push_back(std::move(pattern));
+    if (!std::ranges::contains(selection.exclude, pattern)) selection.exclude.push_back(std::move(pattern));
   ledger.note(
       "MirrorMaker of Kafka 3 also left out `.*[-.]internal`. If you replace that version, readers can see new topics, "
       "unless you add that pattern to `exclude`.");

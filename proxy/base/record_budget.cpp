@@ -104,7 +104,7 @@ void RecordBudget::grant_waiting() {
     auto& claim = **place;
     const auto& usage = *claim.usage;
     // An account's small requests must not keep its large one waiting for ever.
-    if (std::ranges::count(passed, &usage) > 0) continue;
+    if (std::ranges::contains(passed, &usage)) continue;
     passed.push_back(&usage);
     if (usage.held > 0 && usage.held + claim.bytes > share(usage)) continue;
     if (fits(used_, claim.bytes) || (claim.state == Claim::State::overdue && used_ <= capacity_)) {
@@ -159,7 +159,7 @@ bool RecordBudget::Account::holds_records() const {
 
 bool RecordBudget::Account::is_waiting() const {
   const std::lock_guard lock(budget_.mutex_);
-  return std::ranges::count(budget_.waiting_, usage_, &Claim::usage) > 0;
+  return std::ranges::contains(budget_.waiting_, usage_, &Claim::usage);
 }
 
 }  // namespace proxy

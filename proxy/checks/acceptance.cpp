@@ -8,7 +8,7 @@ namespace proxy {
 namespace {
 
 bool is_acceptable(const Finding& finding, AcceptableTypes types) {
-  return finding.severity == Severity::problem && std::ranges::count(types, finding.type) > 0;
+  return finding.severity == Severity::problem && std::ranges::contains(types, finding.type);
 }
 
 std::string cost_after(const char* lead, const FindingType& type) {

@@ -7,6 +7,7 @@
 #include <array>
 #include <boost/container_hash/hash.hpp>
 #include <iterator>
+#include <ranges>
 
 namespace proxy {
 
@@ -33,7 +34,7 @@ Findings::Findings(std::vector<Finding> findings) {
 void Findings::add(Finding finding) {
   auto hash = boost::hash_value(finding.subjects);
   boost::hash_combine(hash, finding.message);
-  if (hashes_.insert(hash).second || std::ranges::find(all_, finding) == all_.end()) all_.push_back(std::move(finding));
+  if (hashes_.insert(hash).second || !std::ranges::contains(all_, finding)) all_.push_back(std::move(finding));
 }
 
 void Findings::add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,
@@ -54,17 +55,15 @@ std::vector<Finding> Findings::with(Severity severity) const {
 }
 
 bool Findings::has(Severity severity) const {
-  return std::ranges::find(all_, severity, &Finding::severity) != all_.end();
+  return std::ranges::contains(all_, severity, &Finding::severity);
 }
 
 bool Findings::has(const FindingType& type) const {
-  return std::ranges::find(all_, &type, &Finding::type) != all_.end();
+  return std::ranges::contains(all_, &type, &Finding::type);
 }
 
 std::vector<std::string> texts_of(const std::vector<Finding>& findings) {
-  std::vector<std::string> texts(findings.size());
-  std::ranges::transform(findings, texts.begin(), &Finding::text);
-  return texts;
+  return findings | std::views::transform(&Finding::text) | std::ranges::to<std::vector>();
 }
 
 std::string count_of(std::size_t count, std::string_view noun) {

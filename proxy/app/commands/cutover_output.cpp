@@ -3,9 +3,11 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
+#include <ranges>
 
 #include "proxy/app/commands/question.hpp"
 #include "proxy/app/console/text/finding_text.hpp"
@@ -35,9 +37,8 @@ Lines topic_lines(const Report& report) {
   Lines lines;
   for (const auto& [name, topic] : report.topics) {
     lines.push_back(name + ": " + topic.state + (topic.state == "promoted" ? " (offsets as of the cutover)" : ""));
-    for (std::size_t i = 0; i < topic.partitions.size(); ++i)
-      if (topic.partitions[i].end_offset >= 0)
-        lines.push_back(fmt::format("  {}-{} {}", name, i, describe(topic.partitions[i])));
+    for (const auto& [index, partition] : std::views::enumerate(topic.partitions))
+      if (partition.end_offset >= 0) lines.push_back(fmt::format("  {}-{} {}", name, index, describe(partition)));
   }
   if (!report.active_groups.empty())
     lines.push_back(fmt::format("groups still active at the source, whose later commits are not copied: {}",
@@ -52,7 +53,8 @@ Lines plan_lines(const std::string& clusters, const Report& report) {
     lines.push_back("warning: " + coded_text(warning));
   if (report.is_refused() || report.plan.empty()) return lines;
   lines.emplace_back("plan:");
-  for (std::size_t i = 0; i < report.plan.size(); ++i) lines.push_back(fmt::format("  {}. {}", i + 1, report.plan[i]));
+  for (const auto& [index, step] : std::views::enumerate(report.plan))
+    lines.push_back(fmt::format("  {}. {}", index + 1, step));
   return lines;
 }
 
@@ -139,8 +141,7 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
     auto lines = topic_lines(report_);
     if (lines == topics_printed_) lines.clear();
     for (const auto& warning : warnings)
-      if (std::ranges::find(warnings_printed_, warning) == warnings_printed_.end())
-        lines.push_back("warning: " + coded_text(warning));
+      if (!std::ranges::contains(warnings_printed_, warning)) lines.push_back("warning: " + coded_text(warning));
     for (const auto& problem : problems) lines.push_back("problem: " + coded_text(problem));
     if (report_.writes_blocked_ms)
       lines.push_back(

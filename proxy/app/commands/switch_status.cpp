@@ -50,7 +50,7 @@ void print_switch_json(const switching::Overview& view) {
                          {"confirmed", instance.confirmed >= state.rank},
                          {"problems", boost::json::value_from(instance.problems)}});
   auto findings = view.problems.all();
-  findings.insert(findings.end(), view.notes.begin(), view.notes.end());
+  findings.append_range(view.notes);
   print(boost::json::serialize(boost::json::object{{"active", view.active},
                                                    {"active_cluster", state.active},
                                                    {"standby", view.standby},

@@ -104,7 +104,7 @@ std::vector<config::HostPort> Cluster::metadata_servers() {
   for (const auto& [node, address] : metadata_.brokers) servers.push_back(address);
   std::ranges::sort(servers, {}, [this](const config::HostPort& address) { return known(address).metadata_turn; });
   for (const auto& address : bootstrap_servers_)
-    if (std::ranges::find(servers, address) == servers.end()) servers.push_back(address);
+    if (!std::ranges::contains(servers, address)) servers.push_back(address);
   return servers;
 }
 

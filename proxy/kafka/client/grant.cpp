@@ -36,7 +36,7 @@ constexpr IamAction iam_actions[] = {
 }  // namespace
 
 std::string iam_advice(const Grant& grant) {
-  if (std::ranges::count(grant.operations, "ClusterAction") > 0)
+  if (std::ranges::contains(grant.operations, "ClusterAction"))
     return "IAM has no such action. Upgrade the cluster to Kafka 3.8 or later, where kafka-cluster:AlterCluster "
            "suffices";
   std::vector<std::string> advice;

@@ -68,7 +68,7 @@ Async<GroupListing> Client::list_groups() {
   for (auto& request : pending) {
     try {
       const auto groups = co_await request.second;
-      listing.groups.insert(listing.groups.end(), groups.begin(), groups.end());
+      listing.groups.append_range(groups);
     } catch (const Error& error) {
       listing.errors.emplace_back(error.code(), fmt::format("broker {}: {}", request.first, error.what()));
     }
@@ -171,7 +171,7 @@ Async<std::vector<Transaction>> Client::transactions(TransactionFilter filter) {
   std::vector<Transaction> all;
   for (auto& request : pending) {
     const auto some = co_await request;
-    all.insert(all.end(), some.begin(), some.end());
+    all.append_range(some);
   }
   co_return all;
 }

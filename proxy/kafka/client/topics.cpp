@@ -50,7 +50,7 @@ TopicConfig merge_configs(const std::map<std::int32_t, TopicConfig>& by_leader) 
   TopicConfig merged;
   std::set<std::string> differing;
   for (const auto& [node, config] : by_leader) {
-    merged.overrides.insert(config.overrides.begin(), config.overrides.end());
+    merged.overrides.insert_range(config.overrides);
     for (const auto& [key, value] : config.values) {
       auto& kept = merged.values.try_emplace(key, value).first->second;
       if (kept == value) continue;

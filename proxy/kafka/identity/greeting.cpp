@@ -74,7 +74,7 @@ Step Greeting::take_frame(std::span<std::byte> frame) {
 
 Step Greeting::take_handshake(const codec::RequestHead& head, codec::Cursor& in) {
   const auto mechanism = codec::read_string(in, false);
-  const bool is_offered = std::ranges::count(mechanisms, mechanism) > 0;
+  const bool is_offered = std::ranges::contains(mechanisms, mechanism);
   codec::Writer out(false);
   out.integer(head.correlation_id.value());
   out.integer(codec::to_wire(is_offered ? codec::Code::none : codec::Code::unsupported_sasl_mechanism));

@@ -24,7 +24,7 @@ inline constexpr std::array lasting{codec::Code::corrupt_message,
                                     codec::Code::invalid_record};
 
 inline bool is_lasting(codec::Code code) {
-  return std::ranges::find(lasting, code) != lasting.end();
+  return std::ranges::contains(lasting, code);
 }
 
 // Each code has a counter, with room for those of later Kafka releases. Any other counts as UNKNOWN_SERVER_ERROR (-1).

@@ -47,7 +47,7 @@ const char* denial_of(std::int16_t api_key) {
   if (is_sasl(api_key))
     return "this listener takes no SASL login, or no second one: see its `identify` and `deny_apis`, and the client's "
            "security.protocol";
-  if (std::ranges::count(delegation_token_apis, api_key) > 0)
+  if (std::ranges::contains(delegation_token_apis, api_key))
     return "`identify` or `deny_apis` forbids delegation tokens on this listener";
   return "this API is one of the source's `deny_apis`";
 }
@@ -137,7 +137,7 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
   const bool is_known = api == nullptr ? head.api_version >= 0 : api->served.contain(head.api_version);
   // A later ApiVersions has an answer; see route().
   const bool can_be_served = is_known || (api != nullptr && api->response == &codec::api_versions::response);
-  const bool is_denied = std::ranges::find(setup_.denied_apis, head.api_key.value()) != setup_.denied_apis.end();
+  const bool is_denied = std::ranges::contains(setup_.denied_apis, head.api_key.value());
   if (can_be_served && !is_denied) return true;
   head_ = head;
   frame_left_ = static_cast<std::uint64_t>(size) + codec::frame_prefix_size;  // what the fault tells is in this frame

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/regex.hpp>
 
@@ -67,9 +68,9 @@ std::string choice_typo(const std::string& key, const std::string& value) {
   constexpr std::string_view protocols[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
   constexpr std::string_view mechanisms[] = {"PLAIN",       "SCRAM-SHA-256", "SCRAM-SHA-512",
                                              "OAUTHBEARER", "GSSAPI",        "AWS_MSK_IAM"};
-  if (key == "security.protocol" && std::ranges::count(protocols, boost::to_upper_copy(value)) == 0)
+  if (key == "security.protocol" && !std::ranges::contains(protocols, boost::to_upper_copy(value)))
     return fmt::format("{} must be one of {}, in capitals and without quotes", key, fmt::join(protocols, ", "));
-  if (key.starts_with("sasl.mechanism") && !value.empty() && std::ranges::count(mechanisms, value) == 0)
+  if (key.starts_with("sasl.mechanism") && !value.empty() && !std::ranges::contains(mechanisms, value))
     return fmt::format("{} must be one of {}, in capitals and without quotes", key, fmt::join(mechanisms, ", "));
   return "";
 }

@@ -57,7 +57,7 @@ void UserDirectory::change_to(UserReader::Configs configs) {
   if (!thread_.joinable() && config::identifies_clients(*configs.back()))
     thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
   auto both = configs_;
-  both.insert(both.end(), configs.begin(), configs.end());
+  both.append_range(configs);
   while (reader_.read(both).has_due_files) publish();
   configs_ = std::move(configs);
   publish();

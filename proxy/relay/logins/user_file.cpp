@@ -98,9 +98,9 @@ class FileJudge {
   bool translate(config::Cluster& cluster) {
     cluster.client_places.resize(cluster.client.size());
     const auto report = auth::apply_client_file(file_, cluster);
-    refusals_.insert(report.problems.begin(), report.problems.end());
+    refusals_.insert_range(report.problems);
     if (!refusals_.empty()) return false;
-    findings_.warnings.insert(report.doubts.begin(), report.doubts.end());
+    findings_.warnings.insert_range(report.doubts);
     for (const auto& typo : find_typos(file_, cluster)) refusals_.insert(at(typo.line, typo.message));
     const auth::Settings settings(cluster);
     for (const auto& [key, value] : cluster.client)

@@ -21,8 +21,8 @@ struct FileFindings {
   std::set<std::string> warnings = {};
 
   void add(const FileFindings& other) {
-    problems.insert(other.problems.begin(), other.problems.end());
-    warnings.insert(other.warnings.begin(), other.warnings.end());
+    problems.insert_range(other.problems);
+    warnings.insert_range(other.warnings);
   }
 };
 

@@ -125,7 +125,7 @@ void Users::add(const config::Config& config, const std::map<std::string, const 
     if (find(source) == nullptr) listeners[source.fingerprint] = listener_of(*source.identify, folders, findings);
     auto& listener = listeners.at(source.fingerprint);
     listener.name = source.name;
-    named.insert(listener.users.begin(), listener.users.end());
+    named.insert_range(listener.users);
     for (const auto& entry : listener.passwords) locked_out.erase(entry.first);
     if (source.identify->passwords.empty()) locked_out.clear();  // the configuration chooses among the users
   }

@@ -1,5 +1,7 @@
 #include "proxy/relay/preflight/start_checks.hpp"
 
+#include <algorithm>
+
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/clusters/first_contact.hpp"
 #include "proxy/kafka/clusters/wire/transport.hpp"
@@ -136,8 +138,8 @@ class ProxyStartCheck {
 }  // namespace
 
 Result<> check_new_servers(const config::Config& running, const config::Cluster& cluster) {
-  if (cluster.cluster_id.empty() || std::ranges::count(config::clusters_of(running), cluster.bootstrap_servers,
-                                                       &config::Cluster::bootstrap_servers) > 0)
+  if (cluster.cluster_id.empty() || std::ranges::contains(config::clusters_of(running), cluster.bootstrap_servers,
+                                                          &config::Cluster::bootstrap_servers))
     return {};
   std::map<std::string, std::string> ids;
   for (const auto& [address, id] : ask_cluster_ids(cluster))

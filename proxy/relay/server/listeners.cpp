@@ -8,6 +8,7 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <future>
+#include <ranges>
 #include <set>
 
 #include "proxy/base/descriptor_limit.hpp"
@@ -211,7 +212,7 @@ void Listeners::run_in_loop(const std::function<void()>& work) {
 
 void Listeners::stop_accepting(const Endpoints& shared) {
   if (is_stopping_) return;
-  const std::set<tcp::endpoint> served_elsewhere(shared.begin(), shared.end());
+  const auto served_elsewhere = std::ranges::to<std::set>(shared);
   run_in_loop([&] {
     is_stopping_ = true;
     for (auto& listener : listeners_) {

@@ -23,7 +23,7 @@ std::vector<kafka::Configs> setting_choices(std::chrono::milliseconds expiration
   for (const auto& key : dispensable) {
     auto without = choices;
     for (auto& choice : without) choice.erase(key);
-    choices.insert(choices.end(), without.begin(), without.end());
+    choices.append_range(without);
   }
   return choices;
 }

@@ -43,9 +43,8 @@ std::optional<std::string> damage_of(const Snapshot& snapshot) {
 
 bool keeps_registrations(const Snapshot& later, const Snapshot& earlier) {
   return std::ranges::equal(later.partitions, earlier.partitions, [](const Records& now, const Records& before) {
-    return std::ranges::all_of(before, [&](const Record& record) {
-      return !record.is_registration() || std::ranges::find(now, record) != now.end();
-    });
+    return std::ranges::all_of(
+        before, [&](const Record& record) { return !record.is_registration() || std::ranges::contains(now, record); });
   });
 }
 

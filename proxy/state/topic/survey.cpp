@@ -65,7 +65,7 @@ std::size_t count_brokers(const kafka::Metadata& metadata) {
   std::set<std::int32_t> nodes;
   for (const auto& broker : metadata.brokers) nodes.insert(broker.first);
   const auto& usual = metadata.topic(usual_name);
-  for (const auto& replicas : usual.replicas) nodes.insert(replicas.begin(), replicas.end());
+  for (const auto& replicas : usual.replicas) nodes.insert_range(replicas);
   return nodes.size();
 }
 

@@ -73,7 +73,7 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
     // A service waits for topics to be created.
     if (!report.selection.unmatched.empty())
       report.add(types::unmatched, Severity::warning, {}, report.selection.unmatched_message());
-    nodes.insert(destination.metadata().brokers.begin(), destination.metadata().brokers.end());
+    nodes.insert_range(destination.metadata().brokers);
     restrict_abilities(verdict, report);
     if (!report.marker_obstacle.empty())
       estimate_copy(loop, mirror, source, destination, report, Severity::warning,

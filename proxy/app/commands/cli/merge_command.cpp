@@ -29,8 +29,8 @@ std::vector<Option> merge_options() {
       {"--group,--instance-group", "NAME",
        "The instances' own consumer group at the source, for one --into only (default: named after the destination and "
        "--into). An application's group would lose its partitions and offsets"}};
-  std::ranges::copy(schema_options(), std::back_inserter(all));
-  std::ranges::copy(copy_options(), std::back_inserter(all));
+  all.append_range(schema_options());
+  all.append_range(copy_options());
   all.push_back(log_level_option());
   all.push_back(format_option());
   return all;

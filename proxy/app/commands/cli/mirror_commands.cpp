@@ -25,7 +25,7 @@ Options options_with(std::initializer_list<Options> parts) {
       {"--group,--instance-group", "NAME",
        "The instances' own consumer group at the source (default: named after the destination). An application's group "
        "would lose its partitions and offsets"}};
-  for (const auto& part : parts) all.insert(all.end(), part.begin(), part.end());
+  for (const auto& part : parts) all.append_range(part);
   all.push_back(log_level_option());
   all.push_back(format_option());
   return all;

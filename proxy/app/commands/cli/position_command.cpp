@@ -12,7 +12,7 @@ int run_position_set(Arguments arguments) {
   std::set<std::string> topics;
   for (const auto& operand : arguments.operands)
     topics.insert(config::escape_dots(command.wanted.emplace_back(parse_position(operand)).topic));
-  arguments.operands.assign(topics.begin(), topics.end());
+  arguments.operands.assign_range(topics);
   std::chrono::milliseconds no_timeout{};
   read_commit_options(std::move(arguments), command, no_timeout);
   if (command.merges.size() > 1) throw UsageError("several merges select these topics: choose one with --merge");

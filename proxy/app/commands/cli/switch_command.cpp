@@ -34,7 +34,7 @@ std::size_t read_target(const Arguments& arguments, const config::Config& file) 
   const auto server = Arguments::parsed("--to", text.substr(0, text.find(',')), config::parse_bootstrap_server);
   const auto clusters = config::clusters_of(file);
   for (std::size_t i = 0; i < clusters.size(); ++i) {
-    if (std::ranges::count(clusters[i]->bootstrap_servers, server.address) == 0) continue;
+    if (!std::ranges::contains(clusters[i]->bootstrap_servers, server.address)) continue;
     auto named = *clusters[i];
     named.add(server);
     if (const auto security = auth::read_security(named); !security)
@@ -57,7 +57,7 @@ std::set<std::string> read_accepted(const Arguments& arguments) {
     const auto unknown =
         std::ranges::find_if(items, [&](const auto& one) { return !known.contains(one) && !names_group(one); });
     if (unknown == items.end())
-      codes.insert(items.begin(), items.end());
+      codes.insert_range(items);
     else if (names_group(value))  // a group's id can have a comma
       codes.insert(value);
     else

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstddef>
+#include <ranges>
 #include <span>
 #include <string>
 #include <string_view>
@@ -43,8 +44,8 @@ std::vector<CodeSection> code_sections(std::string_view page) {
 std::vector<std::string_view> nearest_codes(std::string_view typed, std::span<const CodeSection> sections) {
   constexpr std::size_t codes_max = 5, fragment_min = 3;
   const auto word = spelt_like_a_code(typed);
-  std::vector<std::string_view> nearest, others(sections.size());
-  std::ranges::transform(sections, others.begin(), &CodeSection::code);
+  std::vector<std::string_view> nearest;
+  auto others = sections | std::views::transform(&CodeSection::code) | std::ranges::to<std::vector<std::string_view>>();
   while (const auto code = config::closest_spelling(word, others)) {
     nearest.push_back(*code);
     std::erase(others, *code);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <ranges>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,7 +37,7 @@ std::vector<std::string> blocks_of(std::string_view markdown) {
 // The link's place in `targets`, from 1. A new target is added.
 std::size_t number_of(std::string_view link, std::vector<std::string>& targets) {
   const auto target = fmt::format("{}{}", link.starts_with('#') ? page_name : "", link);
-  if (std::ranges::count(targets, target) == 0) targets.push_back(target);
+  if (!std::ranges::contains(targets, target)) targets.push_back(target);
   return static_cast<std::size_t>(std::ranges::find(targets, target) - targets.begin()) + 1;
 }
 
@@ -81,7 +82,8 @@ std::string section_text(const CodeSection& section) {
   std::vector<std::string> targets;
   for (const auto& block : blocks_of(section.markdown)) text += block_text(without_markup(block, targets));
   text += fmt::format("\nThe manual has this text in docs/{}#{}\n", page_name, section.code);
-  for (std::size_t i = 0; i < targets.size(); ++i) text += fmt::format("  [{}] docs/{}\n", i + 1, targets[i]);
+  for (const auto& [index, target] : std::views::enumerate(targets))
+    text += fmt::format("  [{}] docs/{}\n", index + 1, target);
   return text;
 }
 

@@ -119,7 +119,7 @@ std::string verify_command_for(const Arguments& arguments) {
   const auto looks_like_option = [](const std::string& word) { return word.starts_with('-'); };
   std::vector names{"--from",           "--source-config", "--to",    "--destination-config",
                     "--instance-group", "--exclude",       "--accept"};
-  std::ranges::copy(settings_of_merges, std::back_inserter(names));
+  names.append_range(settings_of_merges);
   std::string command = "mirrorpid verify";
   for (const auto* name : names)
     for (const auto& value : arguments.values(name))

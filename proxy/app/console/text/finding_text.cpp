@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <span>
 #include <string>
@@ -20,9 +21,7 @@ std::string coded_text(const Finding& finding) {
 }
 
 std::vector<std::string> coded_texts(const std::vector<Finding>& findings) {
-  std::vector<std::string> texts(findings.size());
-  std::ranges::transform(findings, texts.begin(), coded_text);
-  return texts;
+  return findings | std::views::transform(coded_text) | std::ranges::to<std::vector>();
 }
 
 std::vector<std::string> coded_summaries(const std::vector<Finding>& findings) {

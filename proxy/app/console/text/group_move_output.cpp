@@ -1,6 +1,7 @@
 #include "proxy/app/console/text/group_move_output.hpp"
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
@@ -74,7 +75,7 @@ std::string plans_json(const std::vector<GroupPlan>& plans, const Request& reque
 }
 
 int exit_code_of(const std::vector<GroupPlan>& plans, const Request& request) {
-  if (std::ranges::count(plans, GroupPlan::Commit::failed, &GroupPlan::commit) > 0) return exit_failed;
+  if (std::ranges::contains(plans, GroupPlan::Commit::failed, &GroupPlan::commit)) return exit_failed;
   const bool has_refusal = std::ranges::any_of(plans, [&](const GroupPlan& one) { return one.is_refused(request); });
   return plans.empty() || has_refusal ? exit_findings : exit_done;
 }

@@ -21,7 +21,7 @@ void Checklist::note(const std::string& topic, Outcome outcome, const std::strin
 void Checklist::note(const Finding& finding) {
   if (finding.severity == Severity::warning) return;
   constexpr std::array<std::string_view, 4> blind_codes{"searching", "unchecked", "unmatched", "topic_unreadable"};
-  const auto outcome = std::ranges::count(blind_codes, finding.type->code) > 0 ? Outcome::not_checked : Outcome::bad;
+  const auto outcome = std::ranges::contains(blind_codes, finding.type->code) ? Outcome::not_checked : Outcome::bad;
   if (finding.subjects.empty()) note("", outcome, finding.text());
   for (const auto& subject : finding.subjects) {
     const auto dash = subject.find_last_not_of("0123456789");

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <ranges>
+
 #include "config/patterns.hpp"
 #include "proxy/app/console/options/merge_options.hpp"
 #include "proxy/app/console/options/mirror_options.hpp"
@@ -38,7 +40,7 @@ std::vector<Kind> named_jobs(const cli::Arguments& arguments, const std::vector<
 
 std::vector<Job> jobs_of_file(const cli::Arguments& arguments, const config::Config& file, bool is_only_merges) {
   const auto operands = cli::read_patterns("TOPIC", arguments.operands);
-  std::set<std::string> unselected(operands.begin(), operands.end());
+  auto unselected = std::ranges::to<std::set>(operands);
   std::vector<Job> jobs;
   const auto add = [&](const config::Copy& job, const auto& read) {
     auto own = arguments;

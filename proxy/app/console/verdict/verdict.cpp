@@ -107,8 +107,7 @@ std::string explain_line(const Report& report) {
 Report give_verdict(Question question, const cli::Arguments& arguments, const std::optional<config::Config>& file,
                     Environment& environment) {
   std::vector<Job> candidates;
-  for (const auto& job : list_jobs(arguments, file))
-    std::ranges::copy(environment.resolve(job), std::back_inserter(candidates));
+  for (const auto& job : list_jobs(arguments, file)) candidates.append_range(environment.resolve(job));
   const bool is_text = arguments.format() == Format::text, has_several = candidates.size() > 1;
   const bool is_narrowed = has_several && (!arguments.operands.empty() || arguments.has("--exclude"));
   const Printer print = [&](const std::string& text) {

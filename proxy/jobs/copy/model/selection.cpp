@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <boost/regex.hpp>
 
 #include "config/patterns.hpp"
@@ -14,7 +15,7 @@ namespace {
 bool is_internal(const std::string& topic) {
   constexpr std::array names{"__consumer_offsets", "__transaction_state",   "__share_group_state",
                              "__cluster_metadata", "__remote_log_metadata", "__mirror_state"};
-  return topic.starts_with("__mirrorpid_") || std::ranges::count(names, topic) > 0;
+  return topic.starts_with("__mirrorpid_") || std::ranges::contains(names, topic);
 }
 
 // Other tools use such names for their state, which is rarely meant by `.*`.

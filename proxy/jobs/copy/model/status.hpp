@@ -206,7 +206,7 @@ struct MirrorStatus {
     return static_cast<std::size_t>(std::ranges::count_if(
         partitions, [](const auto& entry) { return entry.second.state == PartitionStatus::State::stopped; }));
   }
-  bool has_problem_finding() const { return std::ranges::count(findings, Severity::problem, &Finding::severity) > 0; }
+  bool has_problem_finding() const { return std::ranges::contains(findings, Severity::problem, &Finding::severity); }
   // Whether a command that ends now has failed.
   bool has_failed() const { return outcome == MirrorOutcome::failed || stopped_partitions() > 0 || refused_topics > 0; }
   // False: the sum of the partitions' lags is only a lower bound.

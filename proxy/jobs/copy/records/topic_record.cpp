@@ -1,5 +1,7 @@
 #include "proxy/jobs/copy/records/topic_record.hpp"
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/records/json_fields.hpp"
 
 namespace proxy {
@@ -113,7 +115,7 @@ void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
   if (!other.name.empty()) name = other.name;
   if (name.empty() || !other.name.empty()) source = other.source;  // a file outlives a command line
   for (const auto& pattern : other.groups)
-    if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
+    if (!std::ranges::contains(groups, pattern)) groups.push_back(pattern);
   if (!other.groups.empty()) holds_offsets = other.holds_offsets;
   skips_groups = groups.empty() && (skips_groups || other.skips_groups);
   accepts_open_copy = accepts_open_copy || other.accepts_open_copy;
@@ -125,7 +127,7 @@ void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
 kafka::Configs TopicRecord::real_configs() const {
   auto configs = source_configs;
   if (!held_retention.empty()) configs["retention.ms"] = held_retention;
-  configs.insert(original_configs.begin(), original_configs.end());
+  configs.insert_range(original_configs);
   return configs;
 }
 

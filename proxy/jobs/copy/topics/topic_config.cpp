@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -49,7 +50,7 @@ bool has_policy(const std::string& policies, std::string_view policy) {
 }
 
 bool is_retention(const std::string& key) {
-  return std::ranges::find(retention_settings, key) != retention_settings.end();
+  return std::ranges::contains(retention_settings, key);
 }
 
 }  // namespace
@@ -88,7 +89,7 @@ bool retains_less(const std::string& key, const std::string& value, const std::s
 std::vector<std::string> disputed_settings(const kafka::TopicConfig& config) {
   std::vector<std::string> lines;
   for (const auto& [key, values] : config.disputed)
-    if (std::ranges::count(log_settings, key) > 0)
+    if (std::ranges::contains(log_settings, key))
       lines.push_back(fmt::format("its leaders at the source have different defaults for {} ({}), and {} counts", key,
                                   values, config.value(key)));
   return lines;
@@ -195,7 +196,7 @@ kafka::Configs config_changes(const kafka::Configs& desired, const kafka::TopicC
 std::optional<std::string> harmful_setting(const kafka::Configs& changes, const kafka::TopicConfig& destination) {
   for (const auto& [key, value] : changes) {
     const auto current = destination.value(key);
-    if (std::ranges::count(compaction_settings, key) > 0 && !is_compacted(destination)) continue;
+    if (std::ranges::contains(compaction_settings, key) && !is_compacted(destination)) continue;
     if (key == "message.timestamp.type" || retains_less(key, current, value)) return key;
     if (key != "cleanup.policy") continue;
     const bool has_limit = std::min(limit_of(destination.value("retention.ms")),

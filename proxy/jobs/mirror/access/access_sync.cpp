@@ -146,7 +146,7 @@ Async<> AccessSync::sync_acls() {
   });
   synced_copies_.clear();
   for (const auto& entry : input.topics) synced_copies_.insert(entry.second.id);
-  remarks.insert(plan.withheld.begin(), plan.withheld.end());
+  remarks.insert_range(plan.withheld);
   warn_once(acl_remarks_, std::move(remarks));
   const auto removed = plan.revoke.size() + plan.lift.size();
   if (plan.size() > 0)

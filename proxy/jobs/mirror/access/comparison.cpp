@@ -53,7 +53,7 @@ Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDiffer
     const auto plan = plan_acls(current, *destination, topics, AccessStage::promoted, now, support);
     differences.skipped = {plan.withheld, plan.meaningless};
   }
-  if (syncs_acls) differences.unchecked.insert(differences.unchecked.end(), remarks.begin(), remarks.end());
+  if (syncs_acls) differences.unchecked.append_range(remarks);
   std::set<std::string> without_acls;
   for (const auto& [name, topic] : input.topics)
     if (current.topics.at(name).acls.promoted.empty() &&
@@ -77,7 +77,7 @@ Async<> compare_quotas(MirrorClusters& clusters, LedgerTopic& stored, AccessDiff
                                        : describe(key) + " is deleted at the source only");
   const bool syncs_quotas = clusters.config.quotas || is_synced(clusters, &TopicRecord::MirrorOptions::quotas);
   auto& lines = syncs_quotas ? differences.unchecked : differences.quotas;
-  lines.insert(lines.end(), plan.kept.begin(), plan.kept.end());
+  lines.append_range(plan.kept);
 }
 
 Async<> compare_scram_users(MirrorClusters& clusters, AccessDifferences& differences) {

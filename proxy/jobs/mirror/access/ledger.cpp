@@ -159,8 +159,8 @@ Acls Ledger::foreign(Acls acls, std::int64_t now) const {
 StagedAcls Ledger::acls_of(const std::set<std::string>& names) const {
   StagedAcls all;
   const auto add = [&](const StagedAcls& acls) {
-    all.copy.insert(acls.copy.begin(), acls.copy.end());
-    all.promoted.insert(acls.promoted.begin(), acls.promoted.end());
+    all.copy.insert_range(acls.copy);
+    all.promoted.insert_range(acls.promoted);
   };
   std::set<std::string> added;
   for (const auto& [name, topic] : topics) {

@@ -65,7 +65,7 @@ OwnedTopics owned_topics(const MirrorClusters& clusters) {
         (!is_claimed && !is_listed(clusters.destination, name, record->destination_topic_id)))
       continue;
     auto groups = record->mirror.groups;
-    std::ranges::copy(groups_for(config, record->mirror), std::back_inserter(groups));
+    groups.append_range(groups_for(config, record->mirror));
     topics[name] = {source_name, record->destination_topic_id, std::move(groups), was_source(*record),
                     record->source_topic_id};
   }

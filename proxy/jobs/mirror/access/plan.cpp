@@ -20,7 +20,7 @@ Acls needed_by_others(const Ledger& ledger, const std::set<std::string>& topics)
     if (!topic.is_released) sets.insert(&acls.copy);
   }
   Acls needed;
-  for (const auto* acls : sets) needed.insert(acls->begin(), acls->end());
+  for (const auto* acls : sets) needed.insert_range(*acls);
   return needed;
 }
 
@@ -34,7 +34,7 @@ void drop_unused(Ledger& ledger, std::int64_t now) {
 std::set<std::string> mirror_principals(const Ledger& ledger, const std::set<std::string>& topics) {
   std::set<std::string> mirrors;
   for (const auto& [name, topic] : ledger.topics)
-    if (topics.contains(name)) mirrors.insert(topic.mirror_principals.begin(), topic.mirror_principals.end());
+    if (topics.contains(name)) mirrors.insert_range(topic.mirror_principals);
   return mirrors;
 }
 

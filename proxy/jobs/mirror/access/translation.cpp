@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "proxy/base/log.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/records/internal_topic.hpp"
@@ -46,7 +48,7 @@ Acl denial_of(Acl grant, const std::string& topic) {
 }
 
 bool denies_reading(const Acl& deny) {
-  return deny.operation == Operation::all || std::ranges::count(reading, deny.operation) > 0;
+  return deny.operation == Operation::all || std::ranges::contains(reading, deny.operation);
 }
 
 // What a topic's ACLs on groups, transactional ids and the cluster depend on.

@@ -1,6 +1,8 @@
 // The findings about old records that only one of the two clusters has.
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/sync/late_start.hpp"
@@ -29,7 +31,7 @@ void assess_new_copy(const Facts& facts, const TopicFacts& topic, Collector& fin
 
 bool is_incomplete(const TopicFacts& topic) {
   return topic.has_divergence() ||
-         std::ranges::count(topic.partitions, PartitionFacts::Progress::behind, &PartitionFacts::progress) > 0;
+         std::ranges::contains(topic.partitions, PartitionFacts::Progress::behind, &PartitionFacts::progress);
 }
 
 // Without its source, the copy is all that is left.

@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/assessment/journal_comparison.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/mirror/assessment/facts.hpp"
 #include "proxy/jobs/mirror/lifecycle/group_journal.hpp"
 
@@ -25,8 +27,8 @@ Async<OffsetsOfGroups> read_offsets(const Facts& facts, kafka::Client& destinati
   const auto listing = co_await destination.list_groups();
   require_complete(listing, destination.metadata());
   std::set<std::string> selected;
-  for (const auto& topic : facts.topics) selected.insert(topic.options.groups.begin(), topic.options.groups.end());
-  const std::vector patterns(selected.begin(), selected.end());
+  for (const auto& topic : facts.topics) selected.insert_range(topic.options.groups);
+  const auto patterns = std::ranges::to<std::vector>(selected);
   std::map<std::string, Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
   for (const auto& group : listing.groups)
     if (group.type == kafka::GroupType::share)

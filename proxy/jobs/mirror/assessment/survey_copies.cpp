@@ -124,10 +124,10 @@ Async<> check_groups(SurveyPass& pass, const config::Mirror& config, std::set<st
                      bool may_be_running) {
   const auto found =
       co_await compare_groups(config, pass.source, pass.destination, topics, patience(pass, may_be_running), starts);
-  std::ranges::copy(found.groups, std::back_inserter(pass.facts.groups.groups));
-  std::ranges::copy(found.differences, std::back_inserter(pass.facts.groups.differences));
-  std::ranges::copy(found.unchecked, std::back_inserter(pass.facts.groups.unchecked));
-  std::ranges::copy(found.before_start, std::back_inserter(pass.facts.groups.before_start));
+  pass.facts.groups.groups.append_range(found.groups);
+  pass.facts.groups.differences.append_range(found.differences);
+  pass.facts.groups.unchecked.append_range(found.unchecked);
+  pass.facts.groups.before_start.append_range(found.before_start);
 }
 
 Async<> check_cohort(SurveyPass& pass, const Cohort& cohort) {
@@ -157,7 +157,7 @@ Async<> check_access(SurveyPass& pass, const std::vector<Cohort>& cohorts) {
   auto config = pass.config;
   config.groups.clear();
   std::map<std::string, TopicRecord> copies;
-  for (const auto& cohort : cohorts) std::ranges::copy(cohort.config.groups, std::back_inserter(config.groups));
+  for (const auto& cohort : cohorts) config.groups.append_range(cohort.config.groups);
   for (const auto& topic : pass.facts.topics) {
     config.acls = config.acls || topic.options.acls;
     config.quotas = config.quotas || topic.options.quotas;

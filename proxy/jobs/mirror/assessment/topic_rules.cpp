@@ -1,4 +1,5 @@
 // The findings about one topic.
+#include <algorithm>
 #include <ranges>
 
 #include <fmt/format.h>
@@ -166,7 +167,7 @@ class TopicRules {
 
   void assess_first_records() {
     // What applications have written to an adopted copy since its failover hides the lack.
-    const bool has_failed = std::ranges::count(record_->failed_for, kinds::incomplete.code) > 0;
+    const bool has_failed = std::ranges::contains(record_->failed_for, kinds::incomplete.code);
     for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
       if (has_failed || lacks_first_copy(*record_, static_cast<std::int32_t>(i), copied_end(i),
                                          topic_.partitions[i].source_end.value_or(INT64_MAX)))
@@ -356,8 +357,8 @@ class TopicRules {
   }
 
   void assess_partitions() {
-    for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
-      assess_partition(to_string(TopicPartition{name_, static_cast<std::int32_t>(i)}), topic_.partitions[i]);
+    for (const auto& [index, partition] : std::views::enumerate(topic_.partitions))
+      assess_partition(to_string(TopicPartition{name_, static_cast<std::int32_t>(index)}), partition);
     if (!topic_.foreign_group.empty())
       add(kinds::foreign_group,
           "the mirror's own group " + topic_.foreign_group +
@@ -457,7 +458,7 @@ void assess_topics(const Facts& facts, Collector& findings) {
   const bool has_copies = std::ranges::any_of(
       facts.topics, [&](const TopicFacts& topic) { return is_copyable(standing_of(facts, topic)); });
   const bool has_open_transaction = std::ranges::any_of(facts.topics, [](const TopicFacts& topic) {
-    return std::ranges::count(topic.partitions, Progress::in_transaction, &PartitionFacts::progress) > 0;
+    return std::ranges::contains(topic.partitions, Progress::in_transaction, &PartitionFacts::progress);
   });
   for (const auto& topic : facts.topics) TopicRules(facts, topic, has_copies, has_open_transaction, findings).run();
 }

@@ -1,5 +1,6 @@
 #include "proxy/jobs/mirror/cutover/activation.hpp"
 
+#include <algorithm>
 #include <ranges>
 
 #include "proxy/jobs/copy/model/errors.hpp"
@@ -127,7 +128,7 @@ class Activation {
       return one.is(found::foreign_records) && one.subjects.contains(topic);
     };
     if (applications_ == Applications::running && std::ranges::any_of(report_.findings.all(), is_found) &&
-        std::ranges::count(record.failed_for, found::foreign_records.code) == 0)
+        !std::ranges::contains(record.failed_for, found::foreign_records.code))
       record.failed_for.emplace_back(found::foreign_records.code);
   }
 
@@ -209,7 +210,7 @@ class Activation {
   Async<> release_access(std::set<std::string> topics, AccessStage stage) {
     const auto skipped = co_await release_write_access(destination_, records_, topics, stage);
     for (const auto& line : skipped.meaningless) report_.warn(found::acls, {}, line);
-    withheld_.insert(skipped.withheld.begin(), skipped.withheld.end());
+    withheld_.insert_range(skipped.withheld);
   }
 
   Async<> release(std::string topic) {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/model/remedies.hpp"
@@ -34,7 +36,7 @@ Async<bool> Drain::add_partitions() {
   pending.reserve(topics_.size());
   for (auto& topic : topics_) pending.push_back(add_partitions(topic));
   const auto results = co_await gather(std::move(pending));
-  co_return std::ranges::count(results, true) > 0;
+  co_return std::ranges::contains(results, true);
 }
 
 Async<bool> Drain::add_partitions(SelectedTopic& topic) {
@@ -238,7 +240,7 @@ Async<> Drain::sync_final_groups(Applications applications) {
     if (difference.destination >= inspected_ends_[difference.partition]) continue;
     if (applications == Applications::running && left.contains(id)) continue;  // that is accepted
     // A group that runs may have committed again since the sync.
-    if (applications == Applications::held || std::ranges::count(report_.active_groups, id) == 0)
+    if (applications == Applications::held || !std::ranges::contains(report_.active_groups, id))
       throw RetriableError(
           fmt::format("group {} is behind at the destination on {}", id, to_string(difference.partition)));
   }

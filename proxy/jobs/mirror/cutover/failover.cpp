@@ -1,4 +1,7 @@
 // `failover` and `release`: promote copies as they are, without their source.
+#include <algorithm>
+#include <ranges>
+
 #include "proxy/base/finally.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
@@ -104,7 +107,7 @@ class Failover final : public Operation {
     Claim::Changes changes;
     std::set<std::string> incomplete;
     for (const auto& finding : report_.findings.all())
-      if (finding.is(kinds::incomplete)) incomplete.insert(finding.subjects.begin(), finding.subjects.end());
+      if (finding.is(kinds::incomplete)) incomplete.insert_range(finding.subjects);
     for (const auto& topic : pending_) {
       const auto record = current_record(records_, topic);
       if (!record || record->phase() == TopicRecord::Phase::reversing)
@@ -165,10 +168,10 @@ class Failover final : public Operation {
       const auto& record = topic.destination.record;
       if (!record || !record->is_promoted()) continue;
       for (const auto* kind : passing_kinds)
-        if (std::ranges::count(record->failed_for, kind->code) > 0)
+        if (std::ranges::contains(record->failed_for, kind->code))
           report_.warn(*kind, {}, "an earlier run of the failover has reported this finding",
                        std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
-      if (std::ranges::count(record->failed_for, found::foreign_records.code) > 0)
+      if (std::ranges::contains(record->failed_for, found::foreign_records.code))
         report_.warn(found::foreign_records, {topic.topic.destination_name},
                      "had records that no mirror wrote when it failed over",
                      "To use it as it is, add --accept foreign_records");
@@ -181,7 +184,7 @@ class Failover final : public Operation {
     if (!released || !released->is_released) co_return;
     auto live = released;
     live->is_released = false;
-    std::ranges::copy(passing_failures(), std::back_inserter(live->failed_for));
+    live->failed_for.append_range(passing_failures());
     const auto stored = co_await records_.replace(topic.destination_name, released, live);
     if (stored != TopicRecords::Stored::yes)
       throw FatalError("the record of topic " + topic.destination_name + " cannot be changed");
@@ -276,7 +279,7 @@ class Failover final : public Operation {
     constexpr std::array of_lost_source{&kinds::source_responds, &kinds::reread, &kinds::leftover, &kinds::unlisted,
                                         &kinds::deselected,      &kinds::rewind, &kinds::released};
     for (auto& warning : report_.findings.take(Severity::warning))
-      if (std::ranges::count(of_lost_source, warning.type) == 0) report_.findings.add(std::move(warning));
+      if (!std::ranges::contains(of_lost_source, warning.type)) report_.findings.add(std::move(warning));
     report_.warn(found::data_loss, {},
                  "records that are not copied yet will be missing, and transactions may have arrived in part");
     for (const auto& topic : facts_.topics)
@@ -287,8 +290,8 @@ class Failover final : public Operation {
 
   std::vector<std::string> group_patterns() const {
     std::set<std::string> patterns;
-    for (const auto& topic : facts_.topics) patterns.insert(topic.options.groups.begin(), topic.options.groups.end());
-    return {patterns.begin(), patterns.end()};
+    for (const auto& topic : facts_.topics) patterns.insert_range(topic.options.groups);
+    return std::ranges::to<std::vector>(patterns);
   }
 
   // A topic that cannot fail over must not hold up the others, so the command fails for it only at the end.

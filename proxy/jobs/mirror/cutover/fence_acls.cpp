@@ -32,7 +32,7 @@ Async<> change_acls(kafka::Client& client, FenceOwnership& ownership, FenceTarge
     std::vector<Async<kafka::SendGuard>> pending;
     std::vector<kafka::SendGuard> guards;
     for (const auto& target : std::span(targets).subspan(first, std::min(topics_max, targets.size() - first))) {
-      std::ranges::copy(fence_acls(target.name), std::back_inserter(acls));
+      acls.append_range(fence_acls(target.name));
       if (denies)
         pending.push_back(ownership.own(target));
       else

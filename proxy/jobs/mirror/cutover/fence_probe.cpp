@@ -1,5 +1,6 @@
 #include "proxy/jobs/mirror/cutover/fence_probe.hpp"
 
+#include <algorithm>
 #include <ranges>
 
 #include <fmt/format.h>
@@ -98,7 +99,7 @@ Async<> FenceProbe::require_open(const FenceTarget& target) {
 }
 
 void FenceProbe::report_unconfirmed(Report& report) const {
-  if (std::ranges::count(check_orders_ | std::views::values, CheckOrder::crc_first) > 0)
+  if (std::ranges::contains(check_orders_ | std::views::values, CheckOrder::crc_first))
     report.warn(
         found::fence_unconfirmed, {},
         "the source's brokers report the fence, but no probe can confirm it, because they check a batch's CRC before "

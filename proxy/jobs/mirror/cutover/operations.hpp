@@ -1,4 +1,7 @@
 #pragma once
+
+#include <algorithm>
+
 #include "proxy/jobs/mirror/cutover/fence.hpp"
 #include "proxy/jobs/mirror/cutover/run.hpp"
 
@@ -26,7 +29,7 @@ inline void inherit_options(config::Mirror& config, const std::vector<TopicRecor
   std::vector<std::string> groups;
   for (const auto& record : records) {
     for (const auto& pattern : groups_for(config, record.mirror))
-      if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
+      if (!std::ranges::contains(groups, pattern)) groups.push_back(pattern);
     config.acls = config.acls || record.mirror.acls;
     config.quotas = config.quotas || record.mirror.quotas;
   }

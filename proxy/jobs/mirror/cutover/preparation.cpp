@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/cutover/preparation.hpp"
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
@@ -71,7 +73,7 @@ Async<> Preparation::connect() {
   inherit_options(config, copies);
   for (const auto& record : copies)
     for (const auto& pattern : record.mirror.groups)
-      if (std::ranges::count(config.groups, pattern) + std::ranges::count(config.groups, ".*") == 0)
+      if (!std::ranges::contains(config.groups, pattern) && !std::ranges::contains(config.groups, ".*"))
         report_.warn(found::groups_left_out, {pattern}, "but only those of --groups get their final offsets");
   if (config.group.empty() && !copies.empty()) config.group = copies.front().mirror.group;
   clusters_.emplace(config, source_, destination_, [] { return std::nullopt; }, run_.id);
@@ -143,7 +145,7 @@ Async<> Preparation::prepare_claim() {
   for (auto* topics : {&moving_, &committed_})
     std::erase_if(*topics, [this](const SelectedTopic& topic) { return !planned_.contains(topic.name); });
   for (const auto& topic : earlier)
-    if (std::ranges::count(moving_, topic.name, &SelectedTopic::name) == 0)
+    if (!std::ranges::contains(moving_, topic.name, &SelectedTopic::name))
       throw FatalError("another command has promoted topic " + topic.name + ", or it was deleted");
 
   drain_->set_list(facts_->list);
@@ -151,7 +153,7 @@ Async<> Preparation::prepare_claim() {
   for (const auto& topic : facts_->topics) {
     const auto& record = topic.destination.record;
     const auto is_in = [&](const Topics& topics) {
-      return std::ranges::count(topics, topic.topic.name, &SelectedTopic::name) > 0;
+      return std::ranges::contains(topics, topic.topic.name, &SelectedTopic::name);
     };
     if (is_in(committed_)) changes_[topic.topic.destination_name] = {record, *record};
     if (!is_in(moving_)) continue;

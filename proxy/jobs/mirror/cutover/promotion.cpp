@@ -117,7 +117,7 @@ class Promotion final : public Operation, private Preparation {
       co_return;
     }
     report_.advice = "The promotion is past its commit point. Repeat the command to finish it.";
-    committed_.insert(committed_.end(), moving_.begin(), moving_.end());
+    committed_.append_range(moving_);
     co_await activate(run_, destination_, records(), *claim_, committed_, Applications::running);
     if (fenced_at_)
       report_.writes_blocked_ms = (source_.scheduler().now() - *fenced_at_) / std::chrono::milliseconds(1);

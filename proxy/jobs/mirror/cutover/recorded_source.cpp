@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/cutover/recorded_source.hpp"
 
+#include <algorithm>
+
 #include "config/parse.hpp"
 #include "proxy/base/log.hpp"
 
@@ -33,13 +35,13 @@ Async<bool> has_recorded_source(const assessment::Facts& facts, decltype(Context
   std::set<std::string> addresses;
   for (const auto& topic : facts.topics)
     if (const auto& record = topic.destination.record; may_lose_records(record))
-      addresses.insert(record->mirror.source.begin(), record->mirror.source.end());
+      addresses.insert_range(record->mirror.source);
   std::vector<Async<bool>> pending;
   for (const auto& address : addresses)
     if (const auto server = config::parse_host_port(address); server && pending.size() < addresses_max)
       pending.push_back(has_source_topic(facts, connect_to(*server)));
   const auto results = co_await gather(std::move(pending));
-  co_return std::ranges::count(results, true) > 0;
+  co_return std::ranges::contains(results, true);
 }
 
 }  // namespace proxy::cutover

@@ -1,4 +1,6 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
+#include <algorithm>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
 #include "proxy/jobs/mirror/access/acl_matching.hpp"
@@ -215,7 +217,7 @@ class Reversal final : public Operation {
 
   Selected claimed_logs() {
     auto topics = with(Action::convert);
-    if (options_.recopies) std::ranges::copy(with(Action::recopy), std::back_inserter(topics));
+    if (options_.recopies) topics.append_range(with(Action::recopy));
     return topics;
   }
 
@@ -243,7 +245,7 @@ class Reversal final : public Operation {
     for (const auto& name : unrecorded_topics()) pending.push_back(set_reversed(promotions_, name));
     const auto are_stored = co_await gather(std::move(pending));
     // Only the commands of a file follow the direction.
-    if (std::ranges::count(are_stored, false) > 0 && context_.config.is_from_file())
+    if (std::ranges::contains(are_stored, false) && context_.config.is_from_file())
       throw FatalError("cannot record the direction at the promoted cluster: " + promotions_.refusal());
   }
 

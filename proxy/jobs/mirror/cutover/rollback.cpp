@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/cutover/fence.hpp"
@@ -180,7 +182,7 @@ class Cancellation final : public Operation {
       const auto& record = records_.all().at(topic.destination_name);
       if (!record || record->phase() != TopicRecord::Phase::promoting ||
           record->source_cluster_id != context_.source.metadata().cluster_id ||
-          std::ranges::count(topics_, topic.name, &SelectedTopic::name) > 0)
+          std::ranges::contains(topics_, topic.name, &SelectedTopic::name))
         continue;
       const auto permissions = co_await context_.source.topic_permissions(topic.name);
       if (permissions.exists || permissions.is_hidden)

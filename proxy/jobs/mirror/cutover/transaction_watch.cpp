@@ -30,7 +30,7 @@ Async<std::vector<std::int64_t>> TransactionWatch::stable_ends(const FenceTarget
     pending.push_back(assessment::stable_ends(client_, target.name, target.partitions));
   const auto topics = co_await gather(std::move(pending));
   std::vector<std::int64_t> ends;
-  for (const auto& some : topics) ends.insert(ends.end(), some.begin(), some.end());
+  for (const auto& some : topics) ends.append_range(some);
   co_return ends;
 }
 

@@ -212,7 +212,7 @@ Async<std::shared_ptr<const kafka::Subscription>> MirrorClusters::fetch_subscrip
     try {
       auto one = co_await request;
       all->topics.merge(one.topics);
-      all->patterns.insert(all->patterns.end(), one.patterns.begin(), one.patterns.end());
+      all->patterns.append_range(one.patterns);
       all->is_complete = all->is_complete && one.is_complete;
     } catch (const kafka::Error&) {
       all->is_complete = false;

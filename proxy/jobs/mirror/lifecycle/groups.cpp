@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/mirror/lifecycle/clusters.hpp"
 
 namespace proxy {
@@ -55,8 +57,8 @@ Async<bool> has_hidden_groups(const config::Mirror& config, kafka::Client& sourc
 
 std::vector<std::string> ActiveGroups::all() const {
   std::set<std::string> groups;
-  for (const auto& entry : by_topic) groups.insert(entry.second.begin(), entry.second.end());
-  return {groups.begin(), groups.end()};
+  for (const auto& entry : by_topic) groups.insert_range(entry.second);
+  return std::ranges::to<std::vector>(groups);
 }
 
 Async<ActiveGroups> find_active_groups(kafka::Client& client, std::set<std::string> topics, std::string mirror_group) {

@@ -1,4 +1,7 @@
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
+
+#include <algorithm>
+
 #include "config/patterns.hpp"
 
 namespace proxy {
@@ -14,7 +17,7 @@ std::vector<TopicRecord::Upstream> lineage_of(const std::optional<TopicRecord>& 
   if (!record || !is_a_copy(record)) return lineage;
   lineage.push_back({record->source_cluster_id, record->source_topic});
   for (const auto& one : record->upstream)
-    if (std::ranges::count(lineage, one) == 0) lineage.push_back(one);
+    if (!std::ranges::contains(lineage, one)) lineage.push_back(one);
   return lineage;
 }
 
@@ -26,9 +29,9 @@ std::vector<TopicRecord::Upstream> ancestors_of(const std::optional<TopicRecord>
     all = record->upstream;
     all.insert(all.begin(), {record->source_cluster_id, record->source_topic});
   }
-  all.insert(all.end(), record->ancestors.begin(), record->ancestors.end());
+  all.append_range(record->ancestors);
   for (const auto& one : all)
-    if (ancestors.size() < count_max && std::ranges::count(ancestors, one) == 0) ancestors.push_back(one);
+    if (ancestors.size() < count_max && !std::ranges::contains(ancestors, one)) ancestors.push_back(one);
   return ancestors;
 }
 
@@ -65,8 +68,8 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
   const TopicRecord::Upstream copy{target.cluster_id, topic.destination_name};
   const auto lineage = lineage_of(source_record);
   if (topic.destination_partitions == 0)
-    return std::ranges::count(lineage, target.cluster_id, &TopicRecord::Upstream::cluster_id) > 0;
-  if (std::ranges::count(lineage, copy) > 0) return true;
+    return std::ranges::contains(lineage, target.cluster_id, &TopicRecord::Upstream::cluster_id);
+  if (std::ranges::contains(lineage, copy)) return true;
 
   // After a promotion, only `reverse` can say that the former source is no longer live. It leaves a record there.
   const auto& stored = target.stored;
@@ -80,12 +83,12 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
                                 source_record->source_topic_id != mapping::TopicId();
   const bool is_new_copy = (is_former_source || has_settings_of_copy(target.config)) &&
                            source_record->source_topic_id != topic.destination_id;
-  return !is_new_copy && std::ranges::count(ancestors_of(source_record), copy) > 0;
+  return !is_new_copy && std::ranges::contains(ancestors_of(source_record), copy);
 }
 
 bool names_source(const config::Mirror& config, const TopicRecord& record) {
   return std::ranges::any_of(config.source.bootstrap_servers, [&](const config::HostPort& server) {
-    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
+    return std::ranges::contains(record.mirror.source, to_string(server));
   });
 }
 

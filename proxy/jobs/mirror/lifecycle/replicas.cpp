@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 
@@ -29,10 +31,6 @@ std::string own_min_in_sync(const kafka::TopicConfig& config) {
   return config.overrides.contains(min_in_sync_key) ? config.value(min_in_sync_key) : "";
 }
 
-bool has_node(const Nodes& nodes, std::int32_t node) {
-  return std::ranges::count(nodes, node) > 0;
-}
-
 // Returns the replicas that the partition is getting. The controller refuses a broker that is no longer registered.
 Async<Nodes> reassign_back(kafka::Client& client, TopicPartition partition, Nodes wanted, Nodes present, Nodes running,
                            kafka::SendGuard guard) {
@@ -44,7 +42,9 @@ Async<Nodes> reassign_back(kafka::Client& client, TopicPartition partition, Node
       const bool is_invalid = error.code() == kafka::Code::invalid_replica_assignment;
       if (error.is_retriable() && !is_invalid) throw;
       if (present.size() >= wanted.size()) co_return present;  // it never lost them
-      const auto is_gone = [&](std::int32_t node) { return !has_node(running, node) && !has_node(present, node); };
+      const auto is_gone = [&](std::int32_t node) {
+        return !std::ranges::contains(running, node) && !std::ranges::contains(present, node);
+      };
       if (is_invalid && std::erase_if(wanted, is_gone) > 0) continue;
       throw BlockedError(fmt::format(
           "{} has too few replicas after its backfill, and cannot get brokers {} ({}). Remove the cause, or give it "
@@ -108,7 +108,7 @@ Async<> shrink_replicas(kafka::Client& client, std::string topic, TopicRecord::R
 // the operator may be retiring that.
 Nodes placement_after_backfill(Nodes present, const Nodes& recorded, const Nodes& running, std::int32_t partition) {
   if (present.size() >= recorded.size()) return present;
-  const auto is_foreign = [&](std::int32_t node) { return !has_node(recorded, node); };
+  const auto is_foreign = [&](std::int32_t node) { return !std::ranges::contains(recorded, node); };
   // During a reassignment, the replicas that are being removed come last.
   if (present.size() > 1 && present.back() == recorded.front() && std::ranges::any_of(present, is_foreign))
     present.pop_back();
@@ -117,9 +117,9 @@ Nodes placement_after_backfill(Nodes present, const Nodes& recorded, const Nodes
     if (const auto node = running[(i + static_cast<std::size_t>(partition)) % running.size()]; is_foreign(node))
       candidates.push_back(node);
   candidates.push_back(recorded.front());
-  std::ranges::stable_partition(candidates, [&](std::int32_t node) { return has_node(running, node); });
+  std::ranges::stable_partition(candidates, [&](std::int32_t node) { return std::ranges::contains(running, node); });
   for (const auto node : candidates)
-    if (present.size() < recorded.size() && !has_node(present, node)) present.push_back(node);
+    if (present.size() < recorded.size() && !std::ranges::contains(present, node)) present.push_back(node);
   return std::ranges::is_permutation(present, recorded) ? recorded : present;
 }
 
@@ -151,12 +151,13 @@ Async<std::string> restore_replicas(kafka::Client& client, std::string topic, To
     const auto index = index_in(metadata, entry.first);
     auto nodes = metadata.replicas[index];
     if (pending.contains(entry.first)) nodes = co_await pending.at(entry.first);
-    if (!has_node(running, metadata.leaders[index].node))
+    if (!std::ranges::contains(running, metadata.leaders[index].node))
       co_return fmt::format("{}-{} has no leader after its backfill. {}", topic, entry.first, lost_replica_remedy);
     const auto in_sync = metadata.in_sync_counts[index];
     if (in_sync >= std::ssize(nodes)) continue;
     fewest = std::min<std::int64_t>(fewest, in_sync);
-    const auto live = std::ranges::count_if(nodes, [&](std::int32_t node) { return has_node(running, node); });
+    const auto live =
+        std::ranges::count_if(nodes, [&](std::int32_t node) { return std::ranges::contains(running, node); });
     (in_sync < live ? lagging : lacking) = fmt::format("{}-{} has {} of {} replicas in sync after its backfill", topic,
                                                        entry.first, in_sync, nodes.size());
   }

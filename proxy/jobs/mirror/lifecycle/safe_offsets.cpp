@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "proxy/base/number.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 
@@ -99,7 +101,7 @@ Async<OffsetsByGroup> find_rewinds(kafka::Client& destination, const config::Mir
   }
   OffsetsByGroup rewinds;
   if (copies.empty() || patterns.empty()) co_return rewinds;
-  const auto groups = co_await read_group_offsets(destination, {patterns.begin(), patterns.end()});
+  const auto groups = co_await read_group_offsets(destination, std::ranges::to<std::vector>(patterns));
   for (const auto& [group, offsets] : groups)
     for (const auto& [partition, offset] : offsets) {
       const auto copy = copies.find(partition.topic);

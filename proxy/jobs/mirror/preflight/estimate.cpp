@@ -1,6 +1,7 @@
 #include "proxy/jobs/mirror/preflight/estimate.hpp"
 
 #include <list>
+#include <ranges>
 
 #include "proxy/jobs/copy/reading/concurrency.hpp"
 #include "proxy/jobs/mirror/preflight/sampling.hpp"
@@ -203,9 +204,7 @@ Async<CopyConditions> measure_conditions(MirrorClusters& clusters, const std::ve
 }
 
 std::vector<PartitionWork> work_of(const std::vector<PartitionPlan>& partitions) {
-  std::vector<PartitionWork> work;
-  std::ranges::transform(partitions, std::back_inserter(work), &PartitionPlan::work);
-  return work;
+  return partitions | std::views::transform(&PartitionPlan::work) | std::ranges::to<std::vector>();
 }
 
 Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyConditions& conditions) {
@@ -242,7 +241,7 @@ Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& so
         watching.push_back(planner.measure_new_holes(partition, begin, plan.warnings));
   for (auto& one : watching) co_await one;
   std::vector<PartitionPlan> all;
-  for (const auto& plan : plans) all.insert(all.end(), plan.partitions.begin(), plan.partitions.end());
+  for (const auto& plan : plans) all.append_range(plan.partitions);
   const auto conditions = co_await measure_conditions(clusters, all);
   Estimates estimates{{}, summarize(all, conditions)};
   const auto rates = hole_rates(work_of(all), conditions);

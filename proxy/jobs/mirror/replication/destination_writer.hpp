@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <list>
 
 #include "proxy/jobs/copy/reading/own_id.hpp"
@@ -12,7 +13,7 @@ void sign_batch(std::span<std::byte> batch, OwnId& id);
 
 // Apache Kafka lists a producer once it has written a marker. A broker that does not has no epoch to compare with.
 inline bool lists_producer(const std::vector<ProducerState>& producers, std::int64_t producer_id) {
-  return std::ranges::count(producers, producer_id, &ProducerState::producer_id) > 0;
+  return std::ranges::contains(producers, producer_id, &ProducerState::producer_id);
 }
 inline constexpr const char* forgotten_markers =
     "DescribeProducers does not list a marker's producer, so the broker could not refuse a late write";

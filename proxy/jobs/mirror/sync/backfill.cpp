@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ranges>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/model/hole_rates.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
@@ -60,8 +63,8 @@ Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const Sele
   for (std::int32_t i = 0; i < topic.partitions; ++i)
     pending.push_back(is_worth_backfill(clusters, {topic.name, i}, offset_of(starts, i)));
   const auto chosen = co_await gather(std::move(pending));
-  for (std::int32_t i = 0; i < topic.partitions; ++i)
-    if (chosen[static_cast<std::size_t>(i)]) partitions.insert(i);
+  for (const auto& [index, is_chosen] : std::views::enumerate(chosen))
+    if (is_chosen) partitions.insert(static_cast<std::int32_t>(index));
   if (partitions.empty()) co_return partitions;
 
   const auto features = co_await clusters.destination.platform_features();
@@ -93,7 +96,7 @@ Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kaf
     pending.reserve(replicas.assignment.size());
     for (const auto& entry : replicas.assignment) pending.push_back(has_caught_up(entry.first));
     const auto caught_up = co_await gather(std::move(pending));
-    if (std::ranges::count(caught_up, false) == 0) co_return replicating;
+    if (!std::ranges::contains(caught_up, false)) co_return replicating;
   }
   if (obstacle.empty()) co_return backfilling;
   warn_of_early_end(topic_.name, obstacle);

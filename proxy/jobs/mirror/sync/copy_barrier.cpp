@@ -123,7 +123,7 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
     auto unawaited = co_await record_unawaited_();
     missing->merge(unawaited);
   }
-  missing->insert(inherited.begin(), inherited.end());
+  missing->insert_range(inherited);
   if (wait == Wait::connector_offsets)  // these waits are frequent, and each would add an entry
     for (const auto& [name, gap] : gaps())
       if (gap == Gap::overtaken) missing->erase(name);

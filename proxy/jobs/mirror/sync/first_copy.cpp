@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/sync/backfill.hpp"
 #include "proxy/jobs/mirror/sync/seeding.hpp"
@@ -42,7 +44,7 @@ Async<> await_setting(MirrorClusters& clusters, const SelectedTopic& topic, cons
   };
   const auto metadata = co_await clusters.destination.topic(topic.destination_name, kafka::Freshness::refreshed);
   std::set<std::int32_t> nodes;
-  for (const auto& replicas : metadata.replicas) nodes.insert(replicas.begin(), replicas.end());
+  for (const auto& replicas : metadata.replicas) nodes.insert_range(replicas);
   for (int attempt = 0; attempt < 100; ++attempt) {
     std::vector<Async<kafka::TopicConfig>> pending;
     pending.reserve(nodes.size());
@@ -126,7 +128,7 @@ Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, co
        ++partition.partition)
     pending.push_back(has_finished(clusters.destination, partition, record, is_overdue));
   const auto finished = co_await gather(std::move(pending));
-  if (std::ranges::count(finished, false) > 0) co_return record.state;
+  if (std::ranges::contains(finished, false)) co_return record.state;
   if (record.state == State::seeding) co_return State::rolling;
   if (record.state == State::rolling) co_return State::cleaning;
   co_return record.replicas ? State::backfilling : State::mirroring;

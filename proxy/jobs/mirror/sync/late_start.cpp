@@ -1,5 +1,7 @@
 #include "proxy/jobs/mirror/sync/late_start.hpp"
 
+#include <algorithm>
+
 #include "proxy/jobs/copy/reading/log_scanner.hpp"
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/copy/topics/topic_config.hpp"
@@ -109,7 +111,7 @@ Async<bool> is_history_gone(kafka::Client& cluster, std::string topic, std::vect
   for (TopicPartition partition{topic, 0}; partition.partition < std::ssize(ends); ++partition.partition)
     pending.push_back(begins_at_or_after(cluster, partition, offset_of(ends, partition.partition)));
   const auto results = co_await gather(std::move(pending));
-  co_return std::ranges::count(results, false) == 0;
+  co_return !std::ranges::contains(results, false);
 }
 
 }  // namespace proxy

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ranges>
+
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/own_id.hpp"
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
@@ -89,7 +92,7 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
         "it is the copy of cluster {}, and the source is a new or another cluster, {}, with other records. {}",
         stored->source_cluster_id, source_id, text_of(remedies::check_replaced_source, clusters.config.origin)));
   }
-  const bool has_records = std::count(overlaps.begin(), overlaps.end(), true) > 0;
+  const bool has_records = std::ranges::contains(overlaps, true);
   if (has_records || is_in_chain(*stored, {source_id, topic.name}, source_record)) co_return;
   throw FatalError(fmt::format("it is the copy of cluster {}, and has no record that the source has. {}",
                                stored->source_cluster_id, text_of(remedies::leave_to_owner, clusters.config.origin)));
@@ -114,7 +117,7 @@ Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& t
        ++partition.partition)
     pending.push_back(contents_of(clusters, partition, shared));
   const auto all = co_await gather(std::move(pending));
-  const std::set found(all.begin(), all.end());
+  const auto found = std::ranges::to<std::set>(all);
   if (found.contains(copied)) co_return false;
   if (found.size() <= 1 && !found.contains(emptied)) co_return found.contains(foreign);
   throw FatalError(fmt::format(

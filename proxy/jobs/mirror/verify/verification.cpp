@@ -72,7 +72,7 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
   StartOffsets starts;
   for (const auto& [name, topic] : topics) {
     const auto own_patterns = groups_for(config, topic.record ? topic.record->mirror : TopicRecord::MirrorOptions());
-    patterns.insert(own_patterns.begin(), own_patterns.end());
+    patterns.insert_range(own_patterns);
     if (!own_patterns.empty()) names.insert(name);
     if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
     if (topic.record && !topic.is_promoted())
@@ -80,9 +80,9 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
     if (topic.record) mirror_groups.insert(topic.record->mirror.group);
   }
   if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();
-  config.groups.assign(patterns.begin(), patterns.end());
+  config.groups.assign_range(patterns);
   auto result = co_await compare_groups(config, source, destination, names, patience, starts);
-  std::ranges::copy(result.before_start, std::back_inserter(result.differences));
+  result.differences.append_range(result.before_start);
   std::erase_if(result.groups, [&](const kafka::Group& group) { return mirror_groups.contains(group.id); });
   // After a promotion, consumers continue at the destination.
   std::erase_if(result.differences, [&](const GroupDifference& one) {

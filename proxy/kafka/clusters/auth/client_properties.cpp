@@ -158,7 +158,7 @@ class Translation {
         {"ssl.key.location", "ssl.key.pem", "ssl.keystore.location", "ssl.keystore.key"}};
     const auto is_set = [&](std::string_view name) { return overrides_.has(std::string(name)); };
     for (const auto& names : alternatives)
-      if (std::ranges::count(names, key) > 0 && std::ranges::any_of(names, is_set)) return true;
+      if (std::ranges::contains(names, key) && std::ranges::any_of(names, is_set)) return true;
     return is_set(key);
   }
 
@@ -210,7 +210,7 @@ class Translation {
     if (key == "sasl.kerberos.kinit.cmd") return value.ends_with("kinit");  // Java's setting is only a path
     if (key == "enable.sasl.oauthbearer.unsecure.jwt") return value == "false";
     if (key == "sasl.login.callback.handler.class" && (mechanism() != "OAUTHBEARER" || uses_token_file())) return true;
-    if (key.ends_with(".class")) return std::ranges::count(known_classes, value.substr(value.rfind('.') + 1)) > 0;
+    if (key.ends_with(".class")) return std::ranges::contains(known_classes, value.substr(value.rfind('.') + 1));
     return has_prefix(key, harmless_security_prefixes);
   }
 

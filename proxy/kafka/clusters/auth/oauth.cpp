@@ -20,7 +20,7 @@ Failure refusal(long status, const std::string& code) {
                                                  "invalid_scope",   "unauthorized_client", "unsupported_grant_type",
                                                  "access_denied"};
   auto reason = fmt::format("the OAuth token endpoint responded with HTTP {}", status);
-  if (std::ranges::find(standard_codes, code) != std::end(standard_codes)) reason += " (" + code + ")";
+  if (std::ranges::contains(standard_codes, code)) reason += " (" + code + ")";
   if (is_temporary_status(status)) return {reason};
   return authentication_failure(reason + ": check its URL and the client id, secret and scope");
 }

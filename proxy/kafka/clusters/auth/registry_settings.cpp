@@ -17,7 +17,7 @@ bool is_registry_property(std::string_view name) {
                                         "schema.registry.ssl.truststore.location",
                                         "schema.registry.ssl.truststore.password",
                                         "schema.registry.ssl.truststore.type"};
-  return std::ranges::count(names, name) > 0;
+  return std::ranges::contains(names, name);
 }
 
 Result<RegistrySettings> read_registry_settings(const config::Cluster& cluster) {

@@ -80,11 +80,11 @@ bool is_security_property(std::string_view name) {
 }
 
 bool is_supported_property(std::string_view name) {
-  return is_translated_property(name) || std::ranges::count(common_properties, name) > 0;
+  return is_translated_property(name) || std::ranges::contains(common_properties, name);
 }
 
 bool is_translated_property(std::string_view name) {
-  return std::ranges::count(translated_properties, name) > 0;
+  return std::ranges::contains(translated_properties, name);
 }
 
 Settings::Settings(const config::Cluster& cluster) {

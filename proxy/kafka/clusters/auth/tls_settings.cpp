@@ -84,8 +84,8 @@ Result<> read_versions(const Settings& settings, ClientTls& tls) {
   const std::set<std::string> protocols{"default", "ssl", "tls", "tlsv1.2", "tlsv1.3"};
   if (!protocols.contains(newest)) return Failure{"ssl.protocol must be TLS, TLSv1.2 or TLSv1.3"};
   const auto enabled = settings.list("ssl.enabled.protocols");
-  if (enabled.empty() || std::ranges::count(enabled, "TLSv1.2") > 0) return {};
-  if (std::ranges::count(enabled, "TLSv1.3") == 0)
+  if (enabled.empty() || std::ranges::contains(enabled, "TLSv1.2")) return {};
+  if (!std::ranges::contains(enabled, "TLSv1.3"))
     return Failure{"ssl.enabled.protocols must include TLSv1.2 or TLSv1.3"};
   tls.terms.min_version = config::TlsVersion::v1_3;
   tls.cipher_list = no_tls12_ciphers;

@@ -1,5 +1,6 @@
 #include "proxy/kafka/clusters/wire/channel.hpp"
 
+#include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
@@ -91,7 +92,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     const bool may_be_listener = expectation->target != Target::brokers;
     if (may_be_listener) options.client_id = listener_client_id;
     const auto& servers = expectation->bootstrap_servers;
-    const bool is_first = cluster_id.empty() && std::ranges::count(servers, address) > 0;
+    const bool is_first = cluster_id.empty() && std::ranges::contains(servers, address);
     auto opening = is_first ? open_bootstrap(address, options, servers, expectation->pin)
                             : BrokerConnection::open(address, options);
     auto opened = co_await std::move(opening);

@@ -21,7 +21,7 @@ constexpr bool is_handshake(std::int16_t api_key) {
 inline bool withholds_end_txn(const StreamSetup& setup, const PendingResponse& pending) {
   if (pending.api_key != codec::api("EndTxn") || setup.gate == Gate::releasing) return false;
   return setup.gate >= Gate::draining ||
-         (setup.paused != nullptr && std::ranges::count(*setup.paused, pending.producer_id) > 0);
+         (setup.paused != nullptr && std::ranges::contains(*setup.paused, pending.producer_id));
 }
 
 // A request behind a withheld EndTxn waits too. Its response could not leave, so the hold would have to close the

@@ -39,7 +39,7 @@ codec::Roles ResponseTranslator::roles_after_a_switch(const codec::Api& api) con
     return usual |
            (view_.translation->has_failed_over_since({}) ? codec::Roles{records, error_code} : codec::Roles{records});
   if (api.response == &codec::produce::response) return pending_->version >= 10 ? usual : codec::Roles();
-  const bool is_translated = std::ranges::count(codec::translated_apis, api.key, &codec::Api::key) > 0;
+  const bool is_translated = std::ranges::contains(codec::translated_apis, api.key, &codec::Api::key);
   return is_translated && api.response != &codec::api_versions::response ? usual : codec::Roles();
 }
 
