@@ -18,7 +18,7 @@ RUN python3 -B -m scripts.package.image_root build/package /image \
  && chroot /image /usr/local/bin/mirrorpid version
 
 FROM scratch
-ARG VERSION=0.11.0
+ARG VERSION=0.12.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mirrorpid" \
       org.opencontainers.image.description="Merges, mirrors and moves Apache Kafka clusters, with a producer ID proxy" \

@@ -6,4 +6,4 @@ resources:
   - mirrors.yaml
 images:
   - name: registry.example/mirrorpid
-    newTag: 0.11.0
+    newTag: 0.12.0

@@ -161,7 +161,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "proxy"}
       containers:
         - name: mirrorpid
-          image: "registry.example/mirrorpid:0.11.0"
+          image: "registry.example/mirrorpid:0.12.0"
           envFrom:
             - secretRef: {name: "mirrorpid", optional: true}
           ports:

@@ -45,7 +45,7 @@ def answers() -> dict[str, str]:
     mirror = {"topics": [{**row, "name": "payments", "state": "mirroring", "lag_offsets": standby["lag_offsets"][-1]}],
               "groups": [{**row, "name": "billing", "state": "synced"}], "failover_obstacles": []}
     status = {
-        "version": "0.11.0", "time": now, "ready": True, "sources": [], "certificates": [],
+        "version": "0.12.0", "time": now, "ready": True, "sources": [], "certificates": [],
         "destination_nodes": [{"id": node, "address": f"kafka-{node}.dest.example:9092"} for node in (1, 2, 3)],
         "state": {"ready": True, "durable": True, "salted_producers": 3},
         "merges": [status_of(eu, "eu", 12) | merge, status_of(us, "us", 12) | merge],

@@ -1,6 +1,6 @@
 """Compares the proxy's speed and memory for ordinary clients with those of the last release.
 
-    MIRRORPID_RELEASED_0_10=FILE python3 -m tests.bench.last_release
+    MIRRORPID_RELEASED_0_11=FILE python3 -m tests.bench.last_release
 """
 
 import argparse

@@ -14,8 +14,8 @@ from tests.end_to_end import kafka_jars
 from tests.support import debian
 from tests.support.mirrorpid import REPOSITORY
 
-_COMMIT = "c0fc880ff0d2035fc09a65fb9a32644380b5f1fb"
-_VARIABLE = "MIRRORPID_RELEASED_0_10"
+_COMMIT = "9017bb2fee68df0fcb8cb550628d4741a1faa933"
+_VARIABLE = "MIRRORPID_RELEASED_0_11"
 
 _BUILD_OPTIONS = (
     # The tests need a release's behaviour and not its speed, so they take the quickest build: clang, unoptimised.

@@ -97,7 +97,7 @@ def _pattern(text: str) -> re.Pattern[str]:
 
 
 def _parse_arguments() -> argparse.Namespace:
-    epilog = "The merge loads also measure the program of 0.10 if MIRRORPID_RELEASED_0_10 names it."
+    epilog = "The merge loads also measure the program of 0.11 if MIRRORPID_RELEASED_0_11 names it."
     epilog += " The load last-release needs that program."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")

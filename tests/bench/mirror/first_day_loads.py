@@ -144,7 +144,7 @@ def registries(bench: Harness, load: str) -> None:
         rates = rounds.once(bench, topics, Mirrorpid(), measure_requests)  # last, because it adds records
     for name, median in medians.items():
         result = f"{median['seconds']:.1f} s, {median['cpu']:.1f} CPU s, peak RSS {megabytes(median['memory'])}"
-        bench.row(load, name, result, "the CPU time of 0.10")
+        bench.row(load, name, result, "the CPU time of 0.11")
     for side in ("source", "destination"):
         result = f"{side}'s registry: {rates[side]:.1f} requests/s, {rates[f'{side} peak']} in the busiest second"
         bench.row(load, Mirrorpid.name, result, "10 requests/s")

@@ -123,9 +123,9 @@ class Command(Merger):
 
 
 def releases() -> dict[str, pathlib.Path]:
-    """The programs by name, with that of 0.10 if MIRRORPID_RELEASED_0_10 names it."""
-    given = os.environ.get("MIRRORPID_RELEASED_0_10")
-    return {Mirrorpid.name: mirrorpid.program(), **({"0.10": pathlib.Path(given)} if given else {})}
+    """The programs by name, with that of 0.11 if MIRRORPID_RELEASED_0_11 names it."""
+    given = os.environ.get("MIRRORPID_RELEASED_0_11")
+    return {Mirrorpid.name: mirrorpid.program(), **({"0.11": pathlib.Path(given)} if given else {})}
 
 
 def verify(route: Route, topic: str, prefix: str, *options: str) -> None:

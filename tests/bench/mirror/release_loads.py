@@ -42,10 +42,10 @@ def _compare(bench: Harness, load: str, shape: str, programs: list[_Release]) ->
 
     for name, one in rounds.medians(bench, topics, programs, measure).items():
         result = f"{one['rate']:,.0f} records/s, {one['seconds']:.2f} s, {one['cpu']:.2f} CPU seconds"
-        bench.row(f"{load}, {shape}", name, result, "no slower than 0.10")
+        bench.row(f"{load}, {shape}", name, result, "no slower than 0.11")
 
 
 def backlogs(bench: Harness, load: str) -> None:
-    programs = [_Release("mirrorpid", mirrorpid.program()), _Release("0.10", released.program())]
+    programs = [_Release("mirrorpid", mirrorpid.program()), _Release("0.11", released.program())]
     for shape in filter(bench.has_shape, _SHAPES):
         _compare(bench, load, shape, programs)
