@@ -24,11 +24,9 @@ class Upgrade(SwitchCase):
         running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
         deployment.program = new
         running.restart_proxy(0)
-        deployment.wait_for_refusal(b, "old_release", "0.10")
-        deployment.wait_for_refusal(b, "stop_consumers", "0.10", "--failover")
-        for program, target, options in ((old, b, ()), (new, a, ("--accept", "old_release"))):
+        for program, target in ((old, b), (new, a)):
             deployment.program = program
-            deployment.switch(target, "--replicas", "2", *SETTLE, *options)
+            deployment.switch(target, "--replicas", "2", *SETTLE)
             running.wait_for_progress()
             deployment.reverse()
         deployment.program = old
@@ -41,8 +39,6 @@ class Upgrade(SwitchCase):
         deployment = Deployment(a, b)
         self.addCleanup(deployment.close)
         deployment.program = released.program()
-        deployment.has_cluster_id = False  # as in that release's manual
-        deployment.write_files()
         deployment.start()
         running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
         deployment.wait_until_switchable(b)
@@ -55,7 +51,7 @@ class Upgrade(SwitchCase):
         running.wait_for_progress()
         running.finish_and_check(self, b)
 
-    def test_a_failover_needs_no_consumer_to_stop_once_the_last_instance_is_upgraded(self):
+    def test_the_last_release_s_failover_gets_the_bounds_of_upgraded_instances(self):
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0"))
         a.create_topic("orders")
         deployment = Deployment(a, b)
@@ -67,6 +63,7 @@ class Upgrade(SwitchCase):
         source_topics.produce(a, "orders", source_topics.records(30), **producer)
         deployment.program = mirrorpid.program()
         deployment.restart()
+        deployment.program = released.program()
         failover = (*deployment.aimed_at(b), "--failover", "--accept-data-loss")
 
         def knows_all_bounds():

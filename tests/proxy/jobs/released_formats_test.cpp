@@ -260,7 +260,8 @@ std::string released_bytes(std::string_view hex) {
 bool keeps_values(const boost::json::value& written, const boost::json::value& released) {
   if (!written.is_object() || !released.is_object()) return written == released;
   return std::ranges::all_of(released.get_object(), [&](const auto& entry) {
-    if (std::set<std::string_view>{"version", "problems", "deferred", "carried"}.contains(entry.key())) return true;
+    if (std::set<std::string_view>{"version", "problems", "deferred", "carried", "rebalance_due"}.contains(entry.key()))
+      return true;
     const auto* value = written.get_object().if_contains(entry.key());
     return value != nullptr && keeps_values(*value, entry.value());
   });

@@ -173,7 +173,7 @@ void MergePlan::next_record() {
 }
 
 // Whether the current record fits into the batch being written. The size is measured before compression, which can add
-// a few bytes. Batches must be split where release 0.10 splits them, or neither would recognise the other's.
+// a few bytes. Batches must be split where earlier releases have split them, or theirs would not be recognised.
 bool MergePlan::fits_rebuilt(const codec::BatchWriter& writer) const {
   return writer.size() + record_.content_size + added_header_.size() <=
          std::min<std::size_t>(form_.size_max, 1 << 20) / 4 * 3;

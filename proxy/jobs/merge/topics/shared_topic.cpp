@@ -33,7 +33,7 @@ Async<bool> is_own(const MergeRoute& route, Exclusive what, TopicClaim other) {
 }
 
 // The sources that have the topic without a claim. A source that translates gives the topic the destination's ids, and
-// does not wait. Records without a claim are those of release 0.10, or of a source that has accepted the finding.
+// does not wait. Records without a claim are from before release 0.11, or of a source that has accepted the finding.
 std::vector<TopicClaim> unclaimed_writers(const MergeRoute& route, Exclusive what, bool has_claim) {
   std::vector<TopicClaim> writers;
   for (const auto& [key, position] :

@@ -20,7 +20,7 @@ Async<KnownBounds> await_bounds(Journal& target, mapping::Term since, IsCurrent 
   auto& scheduler = target.site().client.scheduler();
   const auto is_awaited = [&](const Member& member) {
     const auto report = target.bounds_reports().find(member.id);
-    return member.keeps_bounds &&
+    return member.is_instance &&
            (report == target.bounds_reports().end() || !(report->second.has_ended || is_current(report->second)));
   };
   const auto deadline = scheduler.now() + report_patience;

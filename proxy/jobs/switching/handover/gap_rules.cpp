@@ -79,8 +79,8 @@ bool report_gaps(const Gaps& gaps, FailoverStage stage, cutover::Report& report)
                            : "Stop those consumers, and rewind them as `kept_position` says";
   if (!gaps.unknown_instances.empty())
     report.refuse(found::unknown_bounds, gaps.unknown_instances,
-                  fmt::format("it is lost, is cut off or runs release 0.10, so the offsets that it has handed out are "
-                              "unknown. New records can be skipped by every consumer {}",
+                  fmt::format("it is lost or cut off, so the offsets that it has handed out are unknown. "
+                              "New records can be skipped by every consumer {}",
                               consumers),
                   remedy);
   if (!gaps.unfilled_topics.empty())

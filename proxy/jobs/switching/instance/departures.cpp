@@ -43,7 +43,7 @@ Async<> Departures::tend(State state) {
     auto surplus = ids.ended | std::views::drop(kept_max);
     co_return co_await erase(active, std::set(surplus.begin(), surplus.end()));
   }
-  // An instance of release 0.10 leaves no trace, and neither does one whose file names another standby.
+  // An instance whose file names another standby leaves no trace.
   if (seen_ == ids.running && ids.ended.empty() &&
       standby->bounds_reports().contains(std::string(BoundsReport::ended_instances)))
     co_return;

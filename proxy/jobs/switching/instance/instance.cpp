@@ -20,8 +20,7 @@ Instance::Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usag
       scheduler_(journals_.scheduler()),
       member_{.id = fmt::format("{:08x}{:08x}", scheduler_.random(), scheduler_.random()),
               .name = std::move(name),
-              .problems = {"it has not reached the standby yet"},
-              .keeps_bounds = true},
+              .problems = {"it has not reached the standby yet"}},
       idle_at_(scheduler_.now()),
       presence_(
           journals_, [this] { return describe(); }, [this] { follow(); }),

@@ -13,7 +13,6 @@ inline constexpr FindingType table_limit{"table_limit"};
 inline constexpr FindingType no_replicas{"no_replicas"};
 inline constexpr FindingType replica_count{"replica_count"};
 inline constexpr FindingType replica_problem{"replica_problem", "instance {}: "};
-inline constexpr FindingType old_release{"old_release", "instance {}: "};
 inline constexpr FindingType other_standby{"other_standby", "instance {}: "};
 inline constexpr FindingType selection{"selection", "instance {}: "};
 inline constexpr FindingType replicas_running{"replicas_running", "instance {}: "};

@@ -36,13 +36,12 @@ std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
               field<std::uint32_t>(*value, "crc32c")};
 }
 
-// The keys of a planned switch's groups are absent without one. Release 0.10 waits for `rebalance_due`.
+// The keys of a planned switch's groups are absent without one.
 void add_groups(json::object& object, const Attempt& attempt) {
   if (const auto& groups = attempt.groups)
     object["groups"] = {{"revoking", json::value_from(groups->revoking)},
                         {"settle_ms", groups->settle.count()},
-                        {"awaited", json::value_from(groups->awaited)},
-                        {"rebalance_due", true}};
+                        {"awaited", json::value_from(groups->awaited)}};
   if (!attempt.late_members.empty()) object["late"] = json::value_from(attempt.late_members);
   if (const auto& tally = attempt.handover)
     object["handover"] = {
@@ -112,18 +111,18 @@ State read_state(const json::value& value) {
 }
 
 Member read_member(const json::value& value) {
+  const bool is_of_0_3 = !value.as_object().contains("standby_problems");
   Member member{field(value, "id"),
                 field<bool>(value, "replica"),
                 field(value, "name"),
                 field<std::int64_t>(value, "heartbeat"),
                 {term_in(value), field<std::int64_t>(value, "step")},
                 field(value, "standby"),
-                field<std::vector<std::string>>(value, "problems"),
+                field<std::vector<std::string>>(value, is_of_0_3 ? "problems" : "standby_problems"),
                 field<std::set<std::string>>(value, "mechanisms"),
                 field<bool>(value, "transaction_version_2"),
                 field(value, "activity")};
-  if (!value.as_object().contains("selection")) return member;
-  member.problems = field<std::vector<std::string>>(value, "standby_problems");
+  if (is_of_0_3) return member;
   member.selection = optional_field(value, "topics");
   member.lease = std::chrono::milliseconds(field<std::int32_t>(value, "lease_ms"));
   member.inquiry = field(value, "inquiry");
@@ -136,7 +135,6 @@ Member read_member(const json::value& value) {
   member.logins = {optional_field(value, "users"),
                    optional_field<std::map<std::string, std::string>>(value, "login_failures"),
                    optional_field<std::size_t>(value, "logins_untested")};
-  member.keeps_bounds = optional_field<bool>(value, "keeps_bounds");
   return member;
 }
 
@@ -263,7 +261,8 @@ std::optional<State> parse_switch_state(std::string_view text) {
   return parse_object(text, read_state);
 }
 
-// Release 0.10 requires the keys `problems` and `selection`, and ignores their values.
+// Release 0.11 requires the keys `problems` and `selection`, and ignores their values. Without `keeps_bounds`, it
+// refuses a switch, and its failover does not wait for the instance's bounds.
 std::string serialize(const Member& member) {
   return json::serialize(json::object{{"version", format_version},
                                       {"id", member.id},
@@ -292,7 +291,7 @@ std::string serialize(const Member& member) {
                                       {"users", member.logins.users},
                                       {"login_failures", json::value_from(member.logins.failures)},
                                       {"logins_untested", member.logins.untested},
-                                      {"keeps_bounds", member.keeps_bounds}});
+                                      {"keeps_bounds", member.is_instance}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {

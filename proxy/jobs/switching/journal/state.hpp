@@ -108,7 +108,7 @@ struct Gaps {
 struct Attempt {
   std::string id = {};             // also the member id of its command
   std::string from = {}, to = {};  // cluster ids
-  std::int64_t began_at = 0;       // milliseconds since 1970. Release 0.10 requires it
+  std::int64_t began_at = 0;       // milliseconds since 1970. Release 0.11 requires it
   bool is_failover = false;
   bool may_be_fenced = false;                 // before the decision
   std::optional<Blob> fence = {};             // what lifting it has to restore; in the journal of `from`
@@ -124,7 +124,7 @@ struct Attempt {
   bool stops_copying = false;                 // in `hold`, once the copies are level
   std::set<std::string> fenced_topics = {};   // with `may_be_fenced`. Empty: all
   std::optional<Blob> standby_transactions = {};  // how the standby's transactional ids were once the attempt had ended
-  std::optional<Gaps> gaps = {};                  // of a failover, unless release 0.10 has written the state
+  std::optional<Gaps> gaps = {};                  // of a failover. Releases before 0.11 have stored none
 
   bool operator==(const Attempt&) const = default;
 };
@@ -189,7 +189,6 @@ struct Member {
 
   bool is_retired = false;  // it serves only the connections from before a reload
   LoginReport logins = {};
-  bool keeps_bounds = false;  // an instance of release 0.10 does not
 
   bool operator==(const Member&) const = default;
 };

@@ -37,17 +37,11 @@ void judge_acknowledgements(const ClientReport& seen, Severity severity, cutover
 }
 
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report) {
-  for (const auto& instance : instances) {
+  for (const auto& instance : instances)
     if (instance.selection != selection_of(config))
       report.refuse(found::selection, {instance.name},
                     "its `switch.topics` or `switch.exclude` differ from this file's, and its clients would move too",
                     "Give all instances the same file: a pair of clusters can have only one deployment");
-    if (!instance.keeps_bounds)
-      report.refuse(found::old_release, {instance.name},
-                    "it runs release 0.10, so Java groups can read records again in a switch, and consumers can skip "
-                    "records after a failover",
-                    "Upgrade it");
-  }
 }
 
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,

@@ -232,11 +232,11 @@ TEST_CASE("a commit of 0.9 is read whole") {
   const auto details = proxy::parse_commit(commit).details.value();
   CHECK(details.imported_at == 1799091415968);
   CHECK(details.marks.alone() == 12);
-  // An instance of 0.10 in the same group must be able to read what this release commits.
+  // An instance of the last release in the same group must be able to read what this release commits.
   CHECK(text_of(details).starts_with(commit.metadata.substr(commit.metadata.find(' '))));
 }
 
-TEST_CASE("a commit of 0.10 is read whole, and written so that 0.10 reads it") {
+TEST_CASE("a commit of 0.10 is read whole, and written so that the last release reads it") {
   const std::string text =
       " partition=0 offset=3 shifted=0 clean=0 complete=0 first=1 slow=1 former_pair=dgBbuQQyQMieIszxSu7PrQ";  // not
                                                                                                                // from a
@@ -254,7 +254,7 @@ TEST_CASE("a group's stamp of 0.9 is read whole, and names its two topics") {
   CHECK(stamp.pair == proxy::topic_pair_id(source, position.destination_id));
   CHECK(stamp.followed == 8);
   CHECK(stamp.offset == 10);
-  // An instance of 0.10 must not take this release's stamp for the group's own commit.
+  // An instance of the last release must not take this release's stamp for the group's own commit.
   CHECK(proxy::following::commit_of(stamp).metadata.starts_with(released_stamp));
 }
 
