@@ -1,4 +1,4 @@
-"""The last release's instances and its second file meet a file that serves both directions."""
+"""The instances of the last release and of this one follow each other's reversals with one file."""
 
 import unittest
 
@@ -9,11 +9,11 @@ from tests.support.process import wait_until
 
 
 class Upgrade(unittest.TestCase):
-    def file_of(self, name, source, destination):
-        mirror = {"name": name, "source": source.settings(), "topics": ["orders"]}
+    def file_of(self, source, destination):
+        mirror = {"name": "dr", "source": source.settings(), "topics": ["orders"]}
         return ServedFile(self, {"destination": destination.settings(), "state": "off", "mirrors": [mirror]})
 
-    def test_an_old_reversal_is_followed_beside_old_instances_of_both_files(self):
+    def test_each_release_follows_the_direction_that_the_other_has_recorded(self):
         old = released.program()
         a, b = DefaultCluster("4.4.0"), DefaultCluster("4.4.0")
         for cluster in (a, b):
@@ -29,23 +29,23 @@ class Upgrade(unittest.TestCase):
             wait_until(lambda: standby.end_offset("orders", 0) == len(written), TIMEOUT, "the record")
             self.assertEqual(standby.values("orders"), written)
 
-        first, second = self.file_of("dr", a, b), self.file_of("back", b, a)
-        forgotten = first.serve(old)
+        former, upgraded = self.file_of(a, b), self.file_of(a, b)
+        old_instance = former.serve(old)
         write_and_wait(a, b)
-        first.run("promote", "--yes", program=old)
-        second.run("reverse", "--yes", program=old)
-        second.serve(old)
+        former.run("promote", "--yes", program=old)
+        former.run("reverse", "--yes", program=old)
         write_and_wait(b, a)
+        self.assertEqual(old_instance.terminate(), 0)
 
-        upgraded = self.file_of("dr", a, b)
-        upgraded.serve()
-        self.assertIn("record the direction of 1 topic", upgraded.run("reverse", "--yes"))
-        upgraded.wait_for("status", text=f"The source is {b.bootstrap[0]}")
+        new_instance = upgraded.serve()
         write_and_wait(b, a)
+        upgraded.wait_for("status", text=f"The source is {b.bootstrap[0]}")
+        former.serve(old)
         self.assertEqual(upgraded.report("promote", "--yes")["destination"], a.bootstrap[0])
         upgraded.run("reverse", "--yes")
         write_and_wait(a, b)
-        self.assertEqual(forgotten.terminate(), 0)  # it syncs no groups, so the standby need not be Ready beside it
+        self.assertEqual(new_instance.terminate(), 0)
+        write_and_wait(a, b)
         upgraded.wait_for("status", text=f"The source is {a.bootstrap[0]}")
         upgraded.run("verify")
         self.assertEqual(a.values("orders"), written)

@@ -1,4 +1,4 @@
-"""A listener of 0.10 is upgraded by the changelog's steps."""
+"""This release joins a listener of the last release, and gives its producers the same IDs."""
 
 import json
 import os
@@ -14,7 +14,6 @@ from tests.support.findings import codes_of, problems_in
 from tests.support.mirrorpid import Mirrorpid, Source, program
 
 TIMEOUT = 120  # seconds
-PROBLEM = 3
 
 
 class Upgrade(unittest.TestCase):
@@ -31,20 +30,14 @@ class Upgrade(unittest.TestCase):
             response = connection.call("Produce", 9, produce(batch))
         self.assertEqual(0, response["responses"][0]["partition_responses"][0]["error_code"])
 
-    def test_check_names_a_listener_that_forwards_transactions_and_the_new_program_joins_after_its_remedy(self):
+    def test_the_new_program_passes_its_check_joins_and_continues_a_producer_s_sequence(self):
         hub = self.enterContext(kafka.Cluster("4.4.0"))
         hub.create_topic("orders")
-        source = Source("eu", kafka.random_cluster_id())
+        source = Source("eu", kafka.random_cluster_id(), extra={"transactions": "committed"})
         extra = {"state": {"partitions": 1}, "admin": {"listen": f"127.0.0.1:{ports.free_ports()}"}}
         with mock.patch.dict(os.environ, MIRRORPID=str(released.program())):
             old = self.enterContext(Mirrorpid([source], hub.bootstrap, extra))
-        self.assertEqual((0, []), self.check(old))
         self.copy_transaction(old, 0)
-        self.assertEqual((PROBLEM, ["transactions_refused"]), self.check(old))
-
-        source.extra["transactions"] = "committed"
-        old.replace_config()
-        wait_for_log(old, "configuration taken")
         self.assertEqual((0, []), self.check(old))
         new = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, args=["--join"]))
         wait_for_log(new, " serving ")

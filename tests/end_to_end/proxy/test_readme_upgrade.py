@@ -1,4 +1,4 @@
-"""The proxy, the merges and the mirror of 0.10's manual are upgraded by the changelog's steps under traffic."""
+"""The proxy, the merges and the mirror of the last release's manual are upgraded under traffic."""
 
 import itertools
 import threading
@@ -35,15 +35,14 @@ class Upgrade(unittest.TestCase):
             {
                 "name": name,
                 "cluster_id": self.clusters[name].cluster_id,
-                "batches": "rebuild",
                 "listen": f"127.0.0.1:{port}",
                 "nodes": {"advertise": "127.0.0.1", "first_port": port + 1, "count": 10},
             }
             for name, port in self.ports.items()
         ]
-        merged = {"topics": ["orders"], "into": "all-orders", "batches": "join"}
+        merged = {"topics": ["orders"], "into": "all-orders"}
         merges = [{"name": one, "source_id": one, "source": self.clusters[one].settings(), **merged} for one in SITES]
-        mirror = {"name": "eu-west", "source": self.eu.settings(), "topics": ["payments"], "groups": [".*"]}
+        mirror = {"name": "eu-west", "source": self.eu.settings(), "topics": ["payments"]}
         return [
             ServedFile(self, {"destination": hub | {"cluster_id": self.hub.cluster_id}, "sources": listeners}),
             ServedFile(self, {"destination": hub, "merges": merges}),
@@ -93,7 +92,6 @@ class Upgrade(unittest.TestCase):
 
         for file in files:
             file.run("check", "--connect")
-        admin.alter_configs(self.hub, "__mirrorpid_group_offsets", {"segment.bytes": 1048576})
         for file, old in zip(files, instances, strict=True):
             new = file.serve(options=["--join"])
             wait_until(lambda new=new: " serving " in new.log(), TIMEOUT, "the new instance")
