@@ -64,8 +64,7 @@ Async<> Follower::commit(std::string group, NextCommits offsets, Scheduler::Time
   const kafka::Group committer{group};
   try {
     auto refused = co_await clusters_.destination.commit_offsets(committer, std::move(offsets.urgent), is_fresh);
-    auto also_refused = co_await clusters_.destination.commit_offsets(committer, std::move(offsets.others), is_fresh);
-    refused.merge(also_refused);
+    refused.merge(co_await clusters_.destination.commit_offsets(committer, std::move(offsets.others), is_fresh));
     if (!refused.empty()) throw kafka::Error(refused.begin()->second);
     watch_.note_refusal(group, "");
     if (is_renewal) renewed_at_[group] = read_at;

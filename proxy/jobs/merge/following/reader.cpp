@@ -37,8 +37,7 @@ class Step {
   template <typename T>
   static Async<> receive(Async<T> request, Response<T>& response) {
     try {
-      auto value = co_await request;
-      response.value = std::move(value);
+      response.value = co_await request;
     } catch (const kafka::Error& error) {
       response.error = error.what();
     }
@@ -252,8 +251,7 @@ Async<Listing> list_selected_groups(MergeClusters& clusters) {
 
 Async<Reading> read_round(MergeClusters& clusters, std::set<std::string> topics, std::set<std::string> groups) {
   Round round(clusters, topics);
-  auto reading = round.read(std::move(groups));
-  co_return co_await reading;
+  co_return co_await round.read(std::move(groups));
 }
 
 Async<bool> waits_for_transaction(MergeClusters& clusters, const Reading& reading,

@@ -43,13 +43,11 @@ Async<const Reading*> GroupWatch::run_round(const MergedTopics& topics) {
 }
 
 Async<> GroupWatch::read(const MergedTopics& topics, GroupNames names) {
-  auto reading = read_round(clusters_, merged_topics(topics), std::move(names));
-  reading_ = co_await reading;
+  reading_ = co_await read_round(clusters_, merged_topics(topics), std::move(names));
   if (const auto awaited = release_.advance(reading_); !awaited.empty()) {
     awaited_ = to_string(awaited.front());
     awaited_at_ = reading_.began_at;
-    const bool is_for_transaction = co_await waits_for_transaction(clusters_, reading_, awaited);
-    if (is_for_transaction) transaction_at_ = reading_.began_at;
+    if (co_await waits_for_transaction(clusters_, reading_, awaited)) transaction_at_ = reading_.began_at;
   }
   std::erase_if(groups_, [this](const auto& entry) { return !reading_.groups.contains(entry.first); });
   for (const auto& entry : reading_.groups) update(groups_[entry.first], entry.second);
@@ -61,9 +59,8 @@ Async<> GroupWatch::read(const MergedTopics& topics, GroupNames names) {
 
 // Once its application runs at the destination, the offsets that the group has left at the source are not due there.
 Async<> GroupWatch::excuse_if_moved(std::string name, Group& group) {
-  const kafka::Group asked{std::move(name)};
   try {
-    const auto description = co_await clusters_.destination.describe_group(asked);
+    const auto description = co_await clusters_.destination.describe_group({std::move(name)});
     if (description.members.empty()) co_return;
     group.lags.clear();
     group.unreached.clear();

@@ -50,8 +50,7 @@ Async<> GroupMove::plan() {
     MoveSearch search(sources_, request_.timeout);
     co_await search.note_ends();
     refuse_unsearched(search, groups_);
-    auto planning = is_back() ? plan_back(search, groups_) : plan_to_hub(search, groups_);
-    co_await planning;
+    co_await (is_back() ? plan_back(search, groups_) : plan_to_hub(search, groups_));
   } catch (const std::runtime_error& error) {
     if (groups_.empty()) throw;
     for (auto& group : groups_) group.plan.refuse(refused::not_checked, error.what());
@@ -145,9 +144,7 @@ Async<> GroupMove::read_group(MovingGroup& group) {
         moved.insert(is_back() ? sources_[index].clusters->destination_of(topic) : topic);
       // Otherwise a dry run would pass, or the group would move back to only some of its sources.
       auto& target = is_back() ? merges_[index].source : hub();
-      auto probe =
-          target.retry([&](kafka::Freshness) { return target.probe_group(plan.group, kafka::Permission::read); });
-      co_await probe;
+      co_await target.retry([&](kafka::Freshness) { return target.probe_group(plan.group, kafka::Permission::read); });
     }
     std::erase_if(plan.other_topics, [&](const std::string& topic) { return moved.contains(topic); });
     if (moved.empty())

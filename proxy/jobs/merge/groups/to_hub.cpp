@@ -149,8 +149,7 @@ Async<> check_other_sources(const std::vector<Source>& sources, std::vector<Movi
       auto strangers = readers[target];
       std::erase_if(strangers, [&](const MovingGroup* one) { return one->states.at_sources[index].reads(topic.name); });
       if (strangers.empty()) continue;
-      const bool is_empty = co_await was_never_written(sources[index].clusters->source, topic.name);
-      if (is_empty) continue;
+      if (co_await was_never_written(sources[index].clusters->source, topic.name)) continue;
       const auto reason = fmt::format("{} also gets the records of {}, where the group has no offsets", target,
                                       sources[index].place_of(topic.name));
       for (auto* group : strangers)

@@ -57,10 +57,8 @@ Async<std::set<std::string>> written_topics(kafka::Client& destination, std::set
       ends.emplace_back(name, destination.offset(partition, kafka::OffsetSpec::high_watermark));
   }
   std::set<std::string> written;
-  for (auto& entry : ends) {
-    const auto end = co_await entry.second;
-    if (end > 0) written.insert(entry.first);
-  }
+  for (auto& entry : ends)
+    if ((co_await entry.second) > 0) written.insert(entry.first);
   co_return written;
 }
 
@@ -89,10 +87,8 @@ Async<std::set<TopicPartition>> newer_than_offsets(kafka::Client& source,
         pending[partition.from] =
             source.retry(std::bind_front(is_newer_than, std::ref(source), std::cref(partition), time));
     }
-    for (auto& entry : pending) {
-      const bool is_newer = co_await entry.second;
-      if (is_newer) newer.insert(entry.first);
-    }
+    for (auto& entry : pending)
+      if (co_await entry.second) newer.insert(entry.first);
   }
   co_return newer;
 }
@@ -176,9 +172,8 @@ Async<ImportPlan> OffsetImport::plan_merge(const group_move::NamedMerge& merge) 
     plan.source_id = clusters->source_id;
     plan.group = clusters->group;
     // Otherwise a dry run would pass without the permission to commit.
-    auto probe = merge.source.retry(
+    co_await merge.source.retry(
         [&](kafka::Freshness) { return merge.source.probe_group(plan.group, kafka::Permission::read); });
-    co_await probe;
     // The copier's offsets come before the source's ends, so that they exceed those only if they are wrong.
     auto reading = request_.copier_group.empty() ? read_connect_offsets(*clusters, plan)
                                                  : read_group_offsets(merge.source, request_.copier_group, plan);
@@ -195,10 +190,7 @@ Async<ImportPlan> OffsetImport::plan_merge(const group_move::NamedMerge& merge) 
 
 // The merges take turns, so that the memory does not grow with their number.
 Async<> OffsetImport::plan() {
-  for (const auto& merge : merges_) {
-    auto plan = co_await plan_merge(merge);
-    plans_.push_back(std::move(plan));
-  }
+  for (const auto& merge : merges_) plans_.push_back(co_await plan_merge(merge));
 }
 
 Async<> OffsetImport::commit() {

@@ -46,9 +46,8 @@ void plan_change(const inspect::SurveyedPartition& partition, const WantedPositi
 Async<PositionPlan> plan_positions(const group_move::NamedMerge& merge, std::vector<WantedPosition> wanted) {
   const auto clusters = co_await inspect::open_clusters(merge.config, merge.source, merge.destination);
   PositionPlan plan{clusters->group};
-  auto probe = merge.source.retry(
+  co_await merge.source.retry(
       [&](kafka::Freshness) { return merge.source.probe_group(plan.group, kafka::Permission::read); });
-  co_await probe;
   const auto selection = select_topics(merge.config, "", merge.source.metadata(), {});
   co_await inspect::require_own_source_id(*clusters, selection);
   auto obstacle = co_await find_running_merge(*clusters);

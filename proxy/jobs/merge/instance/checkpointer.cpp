@@ -80,8 +80,7 @@ Async<> Checkpointer::finish() {
 Async<> Checkpointer::look_for_late_batches() {
   const auto watches = state_.late_batches;
   for (const auto& watch : watches) {
-    const bool is_doubled = co_await watch->look();
-    if (is_doubled) state_.note_doubt("a request has arrived after its batches were sent again");
+    if (co_await watch->look()) state_.note_doubt("a request has arrived after its batches were sent again");
     if (watch->is_over()) std::erase(state_.late_batches, watch);
   }
 }

@@ -101,8 +101,7 @@ Async<> Merger::close() {
   topic_task_ = {};
   const auto keys = slots_ | std::views::keys;
   std::vector<TopicPartition> all(keys.begin(), keys.end());
-  auto closing = close(std::move(all));
-  unacknowledged_ = co_await closing;
+  unacknowledged_ = co_await close(std::move(all));
 }
 
 Async<bool> Merger::finish(MirrorOutcome outcome) {
@@ -214,8 +213,7 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
   }
   if (!is_member()) co_return -1;
   try {
-    const kafka::Group group{clusters_.group};
-    const auto commits = co_await clusters_.source.group_offsets(group);
+    const auto commits = co_await clusters_.source.group_offsets({clusters_.group});
     const auto commit = find_commit(*commits, partition);
     const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
     const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);

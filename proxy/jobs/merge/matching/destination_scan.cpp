@@ -73,8 +73,7 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
     const auto from = offset_;
     const auto stored = next_batch();
     if (stored.empty()) {
-      const bool has_more = co_await fetch();
-      if (!has_more) break;
+      if (!co_await fetch()) break;
       continue;
     }
     const auto likeness = compare_batches(stored, sent, stored_id, translated_);
@@ -90,8 +89,7 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
         own != place->offsets.end() && own->second > place->rest.from)
       is_overtaken_ = true;
     if (!JoinedSpan::of(header_)) continue;
-    const bool holds = co_await holds_joined(stored, sent, *place);
-    if (holds) open_records(stored, from);
+    if (co_await holds_joined(stored, sent, *place)) open_records(stored, from);
   }
   co_return 0;
 }
@@ -164,8 +162,7 @@ Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sen
     const auto from = offset_;
     const auto stored = next_batch();
     if (stored.empty()) {
-      const bool has_more = co_await fetch();
-      if (!has_more) break;
+      if (!co_await fetch()) break;
     } else if (!header_.is_control() && (!is_candidate_ || is_candidate_(header_.producer_id))) {
       open_records(stored, from);
     }
@@ -178,9 +175,8 @@ Async<bool> DestinationScan::fetch() {
   // Other writers can have appended any amount, which should not cost a round trip for every few batches.
   constexpr std::size_t long_search_size = 1 << 20;
   const auto size = std::max(fetch_size_, static_cast<std::int32_t>(std::min(size_, long_search_size)));
-  const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, size};
   try {
-    unread_ = co_await view_.log.fetch(view_.leader, request);
+    unread_ = co_await view_.log.fetch(view_.leader, {offset_, kafka::FetchMode::uncommitted, size});
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::offset_out_of_range) throw;
     obstacle_ = "the destination has deleted that part of its log";

@@ -50,15 +50,13 @@ RetriableError merged_in(const std::string& group) {
 }
 
 Async<> require_stopped(const MergeRoute& route, std::string group) {
-  const bool is_running = co_await has_subscriber(route, group);
-  if (is_running) throw merged_in(group);
+  if (co_await has_subscriber(route, group)) throw merged_in(group);
 }
 
 // Nothing also if the group may not be described.
 Async<std::optional<MergeCommit>> commit_at(kafka::Client& cluster, std::string name, TopicPartition partition) {
-  const kafka::Group group{std::move(name)};
   try {
-    const auto commits = co_await cluster.group_offsets(group);
+    const auto commits = co_await cluster.group_offsets({std::move(name)});
     co_return find_commit(*commits, partition);
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
@@ -95,8 +93,7 @@ Async<> require_no_other_merge(const MergeRoute& route) {
     }
   }
   if (!group) co_return;
-  const bool has_members = co_await has_subscriber(route, *group);
-  if (!has_members) co_return;
+  if (!co_await has_subscriber(route, *group)) co_return;
   const auto other = co_await commit_of(route, *group);
   const auto own = co_await commit_of(route, route.clusters.group);
   if (!own || (other && own->position <= other->position)) throw merged_in(*group);

@@ -108,8 +108,7 @@ Async<bool> Origin::has(mapping::TopicId topic, std::int32_t partition, mapping:
 Async<kafka::Nothing> Origin::update() {
   const auto began_at = cluster_.scheduler().now();
   try {
-    auto reading = cluster_.retry([this](kafka::Freshness) { return read_state(); });
-    co_await reading;
+    co_await cluster_.retry([this](kafka::Freshness) { return read_state(); });
     denial_.reset();
   } catch (const kafka::Error& error) {
     if (!error.is_authorization_failure()) throw;
@@ -149,8 +148,7 @@ Async<> Origin::read_partition(kafka::TopicPartition partition) {
   const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
   const LogView view{cluster_.scheduler(), log, leader, true, cluster_.cluster().role().c_str()};
   for (auto& offset = offsets_[partition.topic][index]; offset < end;) {
-    const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 128 << 10};
-    auto slice = co_await read_slice(view, request);
+    auto slice = co_await read_slice(view, {offset, kafka::FetchMode::lookup, 128 << 10});
     if (slice.to == slice.from) throw RetriableError("the state topic became shorter while it was read");
     auto& rest = slice.fetched.records;
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest))

@@ -351,8 +351,7 @@ Async<> PositionStore::write_if_changed(std::string key, std::string value) {
 
 Async<> PositionStore::write(std::string key, std::string value) {
   require_readable();  // or this could replace what the merge has not seen
-  const bool is_written = co_await topic_.put(std::move(key), std::move(value));
-  if (!is_written) throw FindingError(not_kept(topic_.refusal()));
+  if (!co_await topic_.put(std::move(key), std::move(value))) throw FindingError(not_kept(topic_.refusal()));
 }
 
 std::optional<Finding> PositionStore::problem() const {

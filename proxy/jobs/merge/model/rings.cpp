@@ -9,9 +9,8 @@ enum class StepUse { in_use, unknown, ended };
 
 // A step stays stored after its merge has ended, and a clone has its original's topic ids. The group tells both.
 Async<StepUse> use_of(kafka::Client& cluster, std::string topic, CopyStep step) {
-  const kafka::Group group{step.group};
   try {
-    const auto commits = co_await cluster.group_offsets(group);
+    const auto commits = co_await cluster.group_offsets({step.group});
     for (const auto& entry : *commits) {
       const auto details = entry.first.topic == topic ? parse_commit(entry.second).details : std::nullopt;
       if (details &&

@@ -104,10 +104,8 @@ Async<std::int64_t> surviving_cutover(const MergeRoute& route, LogView view, std
       if (error.is_retriable()) throw;
       break;
     }
-    if (fetched.records.empty()) {
-      const bool is_cleaned = co_await is_cleaned_tail(view.log, view.leader, request.offset, log_end);
-      if (!is_cleaned) throw RetriableError("the destination returns no records at the end of its mirrored log");
-    }
+    if (fetched.records.empty() && !co_await is_cleaned_tail(view.log, view.leader, request.offset, log_end))
+      throw RetriableError("the destination returns no records at the end of its mirrored log");
     const auto batch = codec::take_batch(fetched.records);
     if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) break;
     const auto header = codec::load<codec::RecordBatchHeader>(batch);
@@ -171,8 +169,7 @@ Async<> require_complete_move(const MergeRoute& route, Position position) {
     throw BlockedError(fmt::format(
         "the topic is a copy of cluster {}, from which it is merged until the copy is promoted", former.cluster_id));
   if (!former.is_drained) co_return;
-  const bool may_return = co_await may_have_returning_records(route, former, position.commit.position);
-  if (!may_return) co_return;
+  if (!co_await may_have_returning_records(route, former, position.commit.position)) co_return;
   throw FindingError(
       merge_found::records_would_return,
       fmt::format("the source has moved before the offsets {} to {} were merged. They can have records of the "
@@ -274,10 +271,8 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
                                              *position.source->cutover),
                                  "If their producers write them again, the merged topic has them twice"});
   }
-  if (position.source && takeover.doubt.empty()) {
-    const bool may_return = co_await may_have_returning_records(route, *position.source, before);
-    if (may_return) takeover.doubt = "the source has failed over with records of the destination, which return to it";
-  }
+  if (position.source && takeover.doubt.empty() && co_await may_have_returning_records(route, *position.source, before))
+    takeover.doubt = "the source has failed over with records of the destination, which return to it";
   const bool is_reported =
       std::ranges::count(takeover.findings, &merge_found::destination_truncated, &Finding::type) > 0;
   if (has_lost && takeover.position < before && !is_reported)

@@ -182,10 +182,7 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   co_await reading;
   co_await source;
   co_await destination;
-  if (facts.own) {
-    auto own = co_await adopt_topic_id(route, *facts.own, Position::Place::group);
-    facts.own = std::move(own);
-  }
+  if (facts.own) facts.own = co_await adopt_topic_id(route, *facts.own, Position::Place::group);
   facts.former_source = former_source_of(route);
   facts.former_destination =
       former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);

@@ -36,8 +36,7 @@ Async<> PositionCopy::store(StoredPosition position) {
                        [](const std::string& pattern) { return !config::as_topic_name(pattern); });
   auto text = serialize(position);
   if (text == stored_) co_return;
-  const auto key = route_.key();
-  co_await clusters.positions.put(key, text);
+  co_await clusters.positions.put(route_.key(), text);
   stored_ = std::move(text);
 }
 

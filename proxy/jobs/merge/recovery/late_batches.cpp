@@ -15,8 +15,8 @@ Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool i
   constexpr std::size_t size_max = 1 << 20, length_max = 2000;
   const auto has_room = [&] { return size < size_max && length < length_max; };
   while (offsets.from < offsets.to && has_room()) {
-    const kafka::FetchRequest request{offsets.from, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size};
-    const auto slice = co_await read_slice(logs.source, request);
+    const auto slice =
+        co_await read_slice(logs.source, {offsets.from, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size});
     if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
     auto plan = batches.plan_whole(slice);
     while (has_room()) {

@@ -73,8 +73,7 @@ Async<> Recognition::require_min_in_sync() {
 }
 
 Async<LogSlice> Recognition::read_source(std::int64_t offset) {
-  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size};
-  auto slice = co_await read_slice(logs_.source, request);
+  auto slice = co_await read_slice(logs_.source, {offset, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size});
   if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
   co_return slice;
 }

@@ -28,8 +28,7 @@ Async<> DirectRegions::require_distinct(mapping::ProducerId id, Scheduler::Time 
   const auto direct = source_ids_.find(region);
   if (direct == source_ids_.end()) co_return;
   auto& origin = clusters.source_origins.of(direct->second);
-  const bool is_same_source = co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at);
-  if (is_same_source) co_return;
+  if (co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at)) co_return;
   throw FindingError(
       merge_found::shared_region,
       fmt::format("it has records that were merged into the source with the region {}, which the source {} has at the "

@@ -53,9 +53,7 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
     const auto& id = entry.first.source_id;
     if (id == cluster_id) ids.erase(id);  // another site can have it too, so only the positions tell
     if (!clusters.is_from_destination(entry.first, entry.second) || !confirmed.insert(id).second) continue;
-    const kafka::Group group{entry.second.group};
-    const bool is_cloned = co_await is_from_clone(clusters, entry.first, group);
-    if (is_cloned) ways.cloned_ids.insert(id);
+    if (co_await is_from_clone(clusters, entry.first, {entry.second.group})) ways.cloned_ids.insert(id);
   }
   ids.merge(confirmed);
   // Records cannot circulate if they have come from other topics, and no merge reads the destination topic.
@@ -108,8 +106,7 @@ Async<Passage> ReturnFilter::passage_by_ways(std::int64_t producer_id) {
 
   for (const auto& entry : ways_.destination_ids) {
     auto& origin = clusters.source_origins.of(entry.first);
-    const bool is_destinations = co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_);
-    if (!is_destinations) continue;
+    if (!co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_)) continue;
     if (entry.second != Passage::copied && ways_.cloned_ids.contains(entry.first))
       throw BlockedError(fmt::format(
           "it has records of the source {0}, which is the destination at other addresses or a clone of its disk. "
@@ -147,8 +144,7 @@ Async<> ReturnFilter::require_ring_member(mapping::ProducerId id) {
   for (const auto& member : members) {
     if (clusters.is_one_cluster() && member == clusters.source_id) continue;
     auto& origin = clusters.source_origins.of(member);
-    const bool is_members = co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_);
-    if (is_members) co_return;
+    if (co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_)) co_return;
   }
   throw BlockedError(fmt::format(
       "topic {0} at the destination is copied back into this one through other topics, and no merge on that way would "

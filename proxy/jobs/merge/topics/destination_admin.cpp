@@ -146,8 +146,8 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
       plan_->push_back({.kind = TopicChange::Kind::suspend, .topic = destination, .settings = suspended});
   }
   if (mode_ == AdminMode::validate_only) co_return shape;
-  auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
-  const auto created = co_await pending;
+  const auto created =
+      co_await client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
   log::info("created a topic at the destination",
             {{"topic", destination}, {"partitions", std::to_string(created.partitions())}});
   co_return created;
@@ -167,8 +167,7 @@ Async<std::int32_t> DestinationAdmin::grow(const SourceTopic& source, const Dest
   if (plan_ != nullptr) plan_->push_back({TopicChange::Kind::grow, destination.name, needed, destination.partitions});
   if (mode_ == AdminMode::validate_only) co_return needed;
   const kafka::SendGuard none;
-  const bool has_added = co_await clusters_.destination.create_partitions(destination.name, needed, none);
-  if (has_added)
+  if (co_await clusters_.destination.create_partitions(destination.name, needed, none))
     log::info("added partitions at the destination",
               {{"topic", destination.name}, {"partitions", std::to_string(needed)}});
   co_return needed;
@@ -198,10 +197,9 @@ Async<> DestinationAdmin::raise_limits(const SourceTopic& source, const kafka::T
   const bool is_created = is_created_by_merge(*destination.config);
   auto retention = settings_to_keep(*destination.config, needs);
   // The needed retention.bytes is a sum, so topics that are merged into each other would raise it without end.
-  if (!is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0) {
-    const bool is_fed = co_await is_fed_by_merges(source);
-    if (is_fed) retention.erase("retention.bytes");
-  }
+  if (!is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0 &&
+      co_await is_fed_by_merges(source))
+    retention.erase("retention.bytes");
   if (!retention.empty()) co_await alter(source.name, destination, retention);
   // That limit is not lowered for another owner's topic.
   const auto erasure = settings_to_erase(*destination.config, needs);
@@ -225,15 +223,13 @@ Async<bool> DestinationAdmin::try_settings(const std::string& topic, const kafka
   // `check` names a missing ACL itself, and the user of `status` need not have the merge's.
   const auto permissions = co_await client.topic_permissions(topic);
   if (permissions.lacks(kafka::Permission::alter_configs)) co_return false;
-  const kafka::ConfigChanges changes{settings};
-  co_await client.alter_config(topic, changes, mode_);
+  co_await client.alter_config(topic, kafka::ConfigChanges{settings}, mode_);
   co_return true;
 }
 
 Async<> DestinationAdmin::alter(const std::string& source, DestinationTopic& destination, kafka::Configs settings) {
   try {
-    const bool is_accepted = co_await try_settings(destination.name, settings);
-    if (!is_accepted) co_return;
+    if (!co_await try_settings(destination.name, settings)) co_return;
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     found_.add_difference(source, fmt::format("topic {} at the destination cannot get its source's limits: {}",
@@ -266,8 +262,8 @@ Async<> DestinationAdmin::begin_history(const SourceTopic& source, const Destina
     return one.kind == TopicChange::Kind::suspend && one.topic == destination.name;
   };
   if (destination.config && plan_ != nullptr) {
-    const bool is_due = co_await History::is_due(clusters_, source.name, source.config, *destination.config);
-    if (is_due && std::ranges::none_of(*plan_, is_suspended))
+    if (co_await History::is_due(clusters_, source.name, source.config, *destination.config) &&
+        std::ranges::none_of(*plan_, is_suspended))
       plan_->push_back({.kind = TopicChange::Kind::suspend, .topic = destination.name, .settings = history_settings()});
   }
   if (destination.config && mode_ == AdminMode::apply && !histories_.contains(destination.name)) {
@@ -278,12 +274,10 @@ Async<> DestinationAdmin::begin_history(const SourceTopic& source, const Destina
 
 Async<> DestinationAdmin::follow_history(std::string destination, History::Partitions partitions) {
   const auto history = histories_.at(destination);
-  const bool has_caught_up = co_await history->has_caught_up(partitions);
-  if (!has_caught_up) co_return;
+  if (!co_await history->has_caught_up(partitions)) co_return;
   // Another merge may still be copying old records into the topic, in bursts if its source has a rate limit. So the
   // topic gets its segment.ms only after 30 s without an old record.
-  const bool has_ended = co_await history->end(30s);
-  if (has_ended) histories_.erase(destination);
+  if (co_await history->end(30s)) histories_.erase(destination);
 }
 
 Async<> DestinationAdmin::end_histories() {

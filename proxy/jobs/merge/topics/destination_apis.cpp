@@ -11,9 +11,8 @@ Async<bool> has_any_position(MergeClusters& clusters) {
     if (const auto stored = clusters.positions.of_topic(key);
         std::ranges::any_of(stored, [&](const auto& entry) { return entry.second.group == clusters.group; }))
       co_return true;
-  const kafka::Group group{clusters.group};
   try {
-    const auto commits = co_await clusters.source.group_offsets(group);
+    const auto commits = co_await clusters.source.group_offsets({clusters.group});
     co_return std::ranges::any_of(*commits,
                                   [](const auto& entry) { return parse_commit(entry.second).pair.has_value(); });
   } catch (const kafka::Error& error) {

@@ -15,8 +15,7 @@ Async<bool> History::is_due(MergeClusters& clusters, std::string topic, kafka::T
   if (has_history_settings(destination) || !is_compacted(source) || !is_compacted(destination) ||
       !is_created_by_merge(destination))
     co_return false;
-  const kafka::Group group{clusters.group};
-  const auto commits = co_await clusters.source.group_offsets(group);
+  const auto commits = co_await clusters.source.group_offsets({clusters.group});
   const auto permissions = co_await clusters.destination.topic_permissions(clusters.destination_of(topic));
   co_return !find_commit(*commits, {topic, 0}) && !permissions.lacks(kafka::Permission::alter_configs);
 }
@@ -25,8 +24,7 @@ Async<std::shared_ptr<History>> History::begin(MergeClusters& clusters, std::str
                                                kafka::TopicConfig destination) {
   const auto name = clusters.destination_of(topic);
   if (has_history_settings(destination)) co_return std::make_shared<History>(clusters, name, source);
-  const bool is_needed = co_await is_due(clusters, topic, source, destination);
-  if (!is_needed) co_return nullptr;
+  if (!co_await is_due(clusters, topic, source, destination)) co_return nullptr;
   // The topic gets its present settings back.
   const auto settings = history_settings();
   co_await alter_topic(clusters.destination, name, settings);
@@ -49,8 +47,7 @@ Async<bool> History::has_caught_up(Partitions partitions) {
     const auto end = co_await entry.second;
     ends_[entry.first] = end;
   }
-  const kafka::Group group{clusters_.group};
-  const auto commits = co_await clusters_.source.group_offsets(group);
+  const auto commits = co_await clusters_.source.group_offsets({clusters_.group});
   co_return std::ranges::all_of(partitions, [&](const auto& entry) {
     const auto commit = find_commit(*commits, entry.first);
     return commit && commit->is_for(*entry.second) && commit->position >= ends_.at(entry.first);
@@ -71,8 +68,7 @@ Async<bool> History::end(Scheduler::Duration quiet) {
        ++index) {
     if (previous->offsets[index] >= next.offsets[index]) continue;
     const TopicPartition partition{destination_, static_cast<std::int32_t>(index)};
-    const bool is_old = co_await has_old_records(partition, previous->offsets[index]);
-    if (is_old) co_return false;
+    if (co_await has_old_records(partition, previous->offsets[index])) co_return false;
   }
   co_await clusters_.destination.alter_config(destination_, after_, kafka::AdminMode::apply);
   log::info("the history is copied, so the topic gets its segment.ms", {{"topic", destination_}});

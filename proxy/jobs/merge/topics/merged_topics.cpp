@@ -195,8 +195,7 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
   for (const auto& source : selected) describing.push_back(setback_of(add_source(source, sources)));
   const auto setbacks = co_await gather(std::move(describing));
   std::ranges::sort(sources, {}, &SourceTopic::name);
-  auto preparing = setback_of(prepare_with_history(destination, sources));
-  const auto shared = co_await preparing;
+  const auto shared = co_await setback_of(prepare_with_history(destination, sources));
   for (auto own = setbacks.begin(); const auto& source : selected) {
     const auto& setback = own->delay.empty() && own->refusal.empty() ? shared : *own;
     const auto &delay = setback.delay, &refusal = setback.refusal;
@@ -208,8 +207,7 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     auto found = found_.take(source.name);
     if (delay.empty()) found_.publish(topic.findings, std::move(found));
     if (mode_ != AdminMode::apply || topic.refusal.empty()) continue;
-    auto noting = setback_of(unlisted_.note_backlog(source));
-    co_await noting;
+    co_await setback_of(unlisted_.note_backlog(source));
   }
 }
 
@@ -225,8 +223,7 @@ Async<> MergedTopics::add_source(SelectedTopic selected, std::vector<SourceTopic
                            : obstacle->explanation());
   }
   const auto source = co_await describe_source(clusters_, selected);
-  const bool is_skipped = co_await is_left_out(source);
-  if (is_skipped) co_return;
+  if (co_await is_left_out(source)) co_return;
   try {
     co_await require_begun_if_tool_topic(clusters_, selected);
   } catch (const BlockedError&) {

@@ -28,8 +28,7 @@ Async<bool> leads_to(MergeClusters& clusters, SelectedTopic topic, TopicRecord::
         !is_merged_from_copy(clusters, topic))
       co_return true;
   }
-  const auto onward = co_await opposite_commit(clusters, target, original);
-  if (onward) co_return true;
+  if (co_await opposite_commit(clusters, target, original)) co_return true;
   const auto& listed = clusters.destination.metadata().topics;
   if (!listed.contains(target.topic)) co_return false;
   const CopyStep step{topic.id, listed.at(target.topic).id};
@@ -57,10 +56,9 @@ Async<std::optional<Finding>> judge_mirror_copy(MergeClusters& clusters, Selecte
   if (!is_merged_from_copy(clusters, topic) && is_original_merged(clusters, destination, *record))
     reason = fmt::format("which is merged into {} itself. Only a promoted copy takes its place", destination);
   const auto originals = record->is_released ? std::vector<TopicRecord::Upstream>() : originals_of(*record);
-  for (const auto& original : originals) {
-    const bool is_circle = co_await leads_to(clusters, topic, original);
-    if (is_circle) reason = "which gets this source's merged records, so they would circulate";
-  }
+  for (const auto& original : originals)
+    if (co_await leads_to(clusters, topic, original))
+      reason = "which gets this source's merged records, so they would circulate";
   if (reason.empty()) co_return std::nullopt;
   const auto message = fmt::format("it is a mirror's copy of topic {} in cluster {}, {}", record->source_topic,
                                    record->source_cluster_id, reason);

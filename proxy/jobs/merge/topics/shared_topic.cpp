@@ -51,10 +51,8 @@ Async<std::optional<TopicClaim>> find_rival(const MergeRoute& route, Exclusive w
   auto& positions = route.clusters.positions;
   auto claim = positions.topic_claim(route.to.topic, route.settings.destination_id, what);
   const auto writers = unclaimed_writers(route, what, claim.has_value());
-  for (const auto& writer : writers) {
-    const bool is_own_writer = co_await is_own(route, what, writer);
-    if (!is_own_writer) co_return writer;
-  }
+  for (const auto& writer : writers)
+    if (!co_await is_own(route, what, writer)) co_return writer;
   const TopicClaim own{route.clusters.source_id, route.from.topic};
   if (!claim && mode == kafka::AdminMode::apply)
     claim = co_await positions.claim_topic(route.to.topic, route.settings.destination_id, what, own);

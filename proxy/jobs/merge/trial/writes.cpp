@@ -66,8 +66,7 @@ Async<> Writes::require_stored(kafka::Leader leader, std::int64_t offset, const 
   for (auto sent = batches.begin(); sent != batches.end();) {
     if (scheduler.now() > deadline)
       throw FatalError(fmt::format("the batch at offset {} was acknowledged, but is not read back", offset));
-    const kafka::FetchRequest request{offset};
-    auto fetched = co_await client_.fetch(partition_, leader, request);
+    auto fetched = co_await client_.fetch(partition_, leader, {offset});
     for (; sent != batches.end(); ++sent, ++offset) {
       const auto stored = codec::take_batch(fetched.records);
       if (stored.size() < sizeof(codec::RecordBatchHeader)) break;
@@ -81,15 +80,13 @@ Async<> Writes::require_stored(kafka::Leader leader, std::int64_t offset, const 
 
 // A write that has failed may have been stored, so a step is repeated from its beginning.
 Writes::Restriction Writes::with_retries(Attempt attempt) {
-  auto pending = client_.retry([&](kafka::Freshness freshness) { return attempt_once(attempt, freshness); });
-  co_await pending;
+  co_await client_.retry([&](kafka::Freshness freshness) { return attempt_once(attempt, freshness); });
   co_return "";
 }
 
 Async<> Writes::attempt_once(Attempt attempt, kafka::Freshness freshness) {
   const auto leader = co_await client_.leader(partition_, freshness);
-  auto pending = (this->*attempt)(leader);
-  co_await pending;
+  co_await (this->*attempt)(leader);
 }
 
 Writes::Restriction Writes::create() {
@@ -173,8 +170,8 @@ Async<> Writes::send_run_at(kafka::Leader leader) {
 }
 
 Writes::Restriction Writes::find_topic_id() {
-  auto pending = client_.retry([&](kafka::Freshness freshness) { return client_.topic(topic(), freshness); });
-  const auto metadata = co_await pending;
+  const auto metadata =
+      co_await client_.retry([&](kafka::Freshness freshness) { return client_.topic(topic(), freshness); });
   if (metadata.id == mapping::TopicId()) throw FatalError("the broker's metadata has none");
   co_return "";
 }

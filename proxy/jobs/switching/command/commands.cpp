@@ -41,11 +41,9 @@ class SwitchReversal final : public cutover::Operation {
   Async<> execute() override {
     Presence presence(journals_, [this] { return command_.member(); });
     // Otherwise an instance could fence a topic that has become a copy.
-    auto step = command_.run.step("fence", "fencing the former cluster", [&] { return fence(presence); });
-    co_await step;
+    co_await command_.run.step("fence", "fencing the former cluster", [&] { return fence(presence); });
     if (has_work_) co_await reversal_->execute();
-    step = command_.run.final_step("record", "recording the new standby", [this] { return record(); });
-    co_await step;
+    co_await command_.run.final_step("record", "recording the new standby", [this] { return record(); });
     co_await presence.leave();
     // The reversal gives advice only for topics that stay diverged.
     if (report_.advice.empty())
@@ -71,8 +69,7 @@ class SwitchReversal final : public cutover::Operation {
     if (journals_.find(next.former) == nullptr) co_return;
     next.former.clear();
     next.is_former_fenced = true;
-    const bool has_won = co_await journals_.advance(next);
-    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+    if (!co_await journals_.advance(next)) throw RetriableError("the journal has changed meanwhile");
   }
 
   Command& command_;

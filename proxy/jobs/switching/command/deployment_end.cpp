@@ -42,9 +42,8 @@ class DeploymentEnd final : public cutover::Operation {
     co_await refuse_instances();
     if (report_.is_refused()) throw FatalError("an instance has started since the plan");
     for (auto* journal : doomed_) {
-      auto deleting = command_.run.step("delete", "deleting the journal at " + journal->address(),
-                                        [journal] { return remove(*journal); });
-      co_await deleting;
+      co_await command_.run.step("delete", "deleting the journal at " + journal->address(),
+                                 [journal] { return remove(*journal); });
     }
     report_.advice = "The deployment has ended." + next_;
   }

@@ -71,21 +71,16 @@ class ForcedSwitch final : public cutover::Operation {
     Conclusion conclusion(journals_, presence);
     report_.advice = "Repeat the command to finish the failover.";
     auto reading = rewinds_.read_offsets();
-    auto step = run_.final_step("promote", "making the topics writable", [&] { return promote(conclusion); });
-    co_await step;
+    co_await run_.final_step("promote", "making the topics writable", [&] { return promote(conclusion); });
     co_await free_instance_ids();
     co_await reading;
     renew_instances();
-    step = run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
-    co_await step;
-    step = run_.final_step("fill", "filling the offsets that the lost cluster has handed out",
-                           [&] { return fill(conclusion); });
-    co_await step;
-    step = run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
-    co_await step;
+    co_await run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
+    co_await run_.final_step("fill", "filling the offsets that the lost cluster has handed out",
+                             [&] { return fill(conclusion); });
+    co_await run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
     report_skipping();
-    step = run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
-    co_await step;
+    co_await run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
     co_await presence.leave();
     co_await report_service();
     report_.findings = with_accepted(report_.findings, accepted_);
@@ -338,8 +333,7 @@ class ForcedSwitch final : public cutover::Operation {
   Async<> request_fence() {
     auto next = successor(*journals_.state());
     if (next.former.empty() || !std::exchange(next.is_former_fenced, false)) co_return;
-    const bool has_won = co_await journals_.advance(next);
-    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+    if (!co_await journals_.advance(next)) throw RetriableError("the journal has changed meanwhile");
   }
 
   Async<mapping::Translation::Tables> next_tables() {
@@ -377,8 +371,7 @@ class ForcedSwitch final : public cutover::Operation {
     co_await target_.store(*attempt.tables, content);
     auto next = failed_over(state_, attempt);
     next.obsolete.insert(obsolete_.begin(), obsolete_.end());
-    const bool has_won = co_await journals_.advance(next);
-    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+    if (!co_await journals_.advance(next)) throw RetriableError("the journal has changed meanwhile");
   }
 
   Async<> fill(Conclusion& conclusion) {

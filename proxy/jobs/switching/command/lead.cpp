@@ -54,8 +54,7 @@ Async<> Lead::decide() {
     co_await enter(Phase::settle);
     settled_at_ = scheduler_.now() + options_.settle;
     co_await step("settle", "waiting for the groups to settle", &Lead::settle);
-    const bool is_held = co_await hold_producers();
-    if (is_held) break;
+    if (co_await hold_producers()) break;
     // A loop that commits after a number of records needs more of them. It stops at its next commit, and the others
     // run.
     co_await enter(Phase::prepare);
@@ -107,8 +106,7 @@ Async<> Lead::enter(Phase phase) {
   if (phase == Phase::settle)
     next_.attempt.groups = GroupPlan{revoking_groups(shared_.handover.groups()), options_.settle};
   const auto description = fmt::format("waiting for the instances to {}", to_string(phase));
-  auto entering = run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
-  co_await entering;
+  co_await run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
 }
 
 Async<> Lead::advance_and_confirm() {
@@ -143,8 +141,7 @@ Async<> Lead::announce() {
     next_ = begun(current, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
     for (const auto& one : shared_.unmoved) next_.attempt.unmoved.insert(checksum_of(one));
     next_.obsolete.insert(shared_.deleted.begin(), shared_.deleted.end());
-    const bool has_won = co_await journals_.advance(next_);
-    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+    if (!co_await journals_.advance(next_)) throw RetriableError("the journal has changed meanwhile");
   }
   check();
   state_ = next_;
@@ -154,8 +151,7 @@ Async<> Lead::announce() {
 
 Async<> Lead::remove_obsolete_offsets() {
   const auto offsets = co_await find_obsolete_offsets(source_.site(), context_.destination);
-  auto removing = remove_offsets(context_.destination, offsets, [this] { return may_write(); });
-  co_await removing;
+  co_await remove_offsets(context_.destination, offsets, [this] { return may_write(); });
 }
 
 // No client notices this phase, so it can wait for a rebalance to end. The ids come last, because they expire.
@@ -197,8 +193,7 @@ Async<> Lead::rehearse() {
   const auto content = serialize(promotion_.targets());
   fence_ = describe_blob({state_.rank.term.value + 1}, "fence-" + run_.id, content);
   co_await source_.store(*fence_, content);
-  const auto transactions = co_await list_transactions(context_.source);
-  co_await move(transactions);
+  co_await move(co_await list_transactions(context_.source));
 }
 
 // An instance that has not confirmed `prepare` may still have the long lease, from either journal.
@@ -232,8 +227,7 @@ Async<> Lead::settle() {
   const auto groups = co_await list_application_groups(context_.source);
   co_await shared_.positions.look(groups, promotion_.topics());
   // This notes the producer ids shortly before the drain, in case an epoch overflows there.
-  const auto transactions = co_await list_transactions(context_.source);
-  co_await move(transactions);
+  co_await move(co_await list_transactions(context_.source));
   co_await holding;
 }
 

@@ -41,10 +41,9 @@ Async<> judge_active_topics(Journals& journals, Journal& active, State state, cu
         "Exclude it. If the clients belong there, end this deployment and name that cluster as `destination`");
   if (state.rank.term > mapping::Term()) co_await report_unfinished(active, report);
   if (!state.attempt.is_failover) co_return;
-  auto listing = topics_in(active, [&](const TopicRecord& record) {
+  const auto copies = co_await topics_in(active, [&](const TopicRecord& record) {
     return record.is_copied() && record.source_cluster_id == state.attempt.from;
   });
-  const auto copies = co_await listing;
   if (!copies.empty())
     report.refuse(found::unselected, copies, "the failover has left it a copy", "Repeat the failover with this file");
 }

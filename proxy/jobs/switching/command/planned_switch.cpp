@@ -95,8 +95,7 @@ class PlannedSwitch final : public cutover::Operation {
     try {
       co_await promotion_->plan();
       run_.restart_timeout();
-      auto judging = run_.step("preflight", "checking the clients and the instances", [this] { return judge(); });
-      co_await judging;
+      co_await run_.step("preflight", "checking the clients and the instances", [this] { return judge(); });
     } catch (const cutover::StepTimeout& error) {
       note_unanswered(error);
     } catch (const kafka::Error& error) {

@@ -26,8 +26,7 @@ class SwitchCancellation final : public cutover::Operation {
 
   Async<> execute() override {
     if (is_tidying_) co_return co_await execute_lifting();
-    auto cancelling = command_.run.step("cancel", "cancelling the switch", [this] { return cancel(); });
-    co_await cancelling;
+    co_await command_.run.step("cancel", "cancelling the switch", [this] { return cancel(); });
     report_.advice = "The switch is cancelled.";
   }
 
@@ -43,8 +42,7 @@ class SwitchCancellation final : public cutover::Operation {
     warn_of_forgotten_settings(left, report_);
     if (auto* other = journals.other_than(active);
         state.phase == Phase::idle && journals.is_own(*other) && other->cluster_id() != state.former) {
-      const bool has_promotions = co_await cancel_promotions(active, *other, kafka::AdminMode::validate_only);
-      if (has_promotions) standby_ = other;
+      if (co_await cancel_promotions(active, *other, kafka::AdminMode::validate_only)) standby_ = other;
     }
     if (standby_ != nullptr)
       report_.plan.push_back("let the instances mirror the topics again whose promotion to " + standby_->address() +
@@ -55,8 +53,7 @@ class SwitchCancellation final : public cutover::Operation {
 
   Async<> execute_lifting() {
     Presence presence(command_.journals, [this] { return command_.member(); });
-    auto lifting = command_.run.step("lift", "lifting the fence", [&] { return lift(presence); });
-    co_await lifting;
+    co_await command_.run.step("lift", "lifting the fence", [&] { return lift(presence); });
     co_await presence.leave();
     report_.advice = "No topic of the active cluster is fenced by this deployment any more.";
   }

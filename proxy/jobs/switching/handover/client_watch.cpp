@@ -44,8 +44,8 @@ Async<std::vector<ActiveGroup>> find_application_groups(kafka::Client& client) {
 }
 
 Async<std::vector<kafka::ProducerState>> describe_producers(kafka::Client& client, TopicPartition partition) {
-  auto pending = client.retry([&](kafka::Freshness freshness) { return client.leader(partition, freshness); });
-  const auto leader = co_await pending;
+  const auto leader =
+      co_await client.retry([&](kafka::Freshness freshness) { return client.leader(partition, freshness); });
   co_return co_await client.describe_producers(partition, leader);
 }
 

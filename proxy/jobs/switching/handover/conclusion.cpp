@@ -166,10 +166,9 @@ Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to, st
     failure = error.what();
   }
 
-  auto listing = topics_in(to, [&](const TopicRecord& one) {
+  auto copies = co_await topics_in(to, [&](const TopicRecord& one) {
     return is_a_copy(one) && one.phase() != TopicRecord::Phase::reversing && one.source_cluster_id == source_id;
   });
-  auto copies = co_await listing;
   for (const auto& finding : run.report.findings.all())
     if (finding.is(cutover::found::unfinished)) copies.erase(*finding.subjects.begin());
   if (!copies.empty())
@@ -200,10 +199,9 @@ Async<> Conclusion::drop_copied_defaults(State state) {
 // Without `topics`: all that the state's switch has promoted.
 Async<> Conclusion::drop_settings(State state, std::optional<std::set<std::string>> topics) {
   auto& active = journals_.of(state.active);
-  auto listing = topics_in(active, [&](const TopicRecord& record) {
+  auto promoted = co_await topics_in(active, [&](const TopicRecord& record) {
     return record.state == TopicRecord::State::promoted && record.source_cluster_id == state.former;
   });
-  auto promoted = co_await listing;
   if (topics) std::erase_if(promoted, [&](const std::string& name) { return !topics->contains(name); });
   co_await cutover::drop_redundant_settings(active.site().client, promoted, presence_.guard(state));
 }

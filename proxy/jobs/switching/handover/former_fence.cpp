@@ -38,8 +38,7 @@ class FormerTopics {
 
   // The promoted topics' records get the settings first, because `reverse` restores them from there.
   Async<cutover::Fence::Targets> note_settings() {
-    auto noting = cutover::for_each(topics_, [this](const Topic& topic) { return note_settings_of(topic); });
-    co_await noting;
+    co_await cutover::for_each(topics_, [this](const Topic& topic) { return note_settings_of(topic); });
     cutover::Fence::Targets targets;
     for (const auto& topic : topics_) targets.push_back(noted_.at(topic.name).target);
     co_return targets;
@@ -54,8 +53,7 @@ class FormerTopics {
 
   Async<std::set<std::string>> grown_partitions() {
     std::set<std::string> grown;
-    auto comparing = cutover::for_each(topics_, [&](const Topic& topic) { return compare(topic, grown); });
-    co_await comparing;
+    co_await cutover::for_each(topics_, [&](const Topic& topic) { return compare(topic, grown); });
     co_return grown;
   }
 
@@ -131,8 +129,7 @@ Async<> fence_former(Journals& journals, Presence& presence, State state) {
   const auto content = serialize(targets);
   const auto note = describe_blob(state.rank.term, "fence-" + state.attempt.id, content);
   co_await journals.of(state.former).store(note, content);
-  auto fencing = topics.fence(presence.guard(is_due));
-  co_await fencing;
+  co_await topics.fence(presence.guard(is_due));
 
   while (is_due(*journals.state())) {
     auto next = successor(*journals.state());

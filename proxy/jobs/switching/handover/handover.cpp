@@ -37,8 +37,7 @@ Async<> release_listed(kafka::Client& cluster, PreparedGroups groups, kafka::Fre
   for (const auto& group : listing.groups)
     if (!group.is_empty && group.type == kafka::GroupType::classic) by_id[group.id] = {group.id};
   for (auto& group : groups) by_id[group.id] = std::move(group);
-  auto releasing = cutover::for_each(by_id, [&](const auto& entry) { return release_group(cluster, entry.second); });
-  co_await releasing;
+  co_await cutover::for_each(by_id, [&](const auto& entry) { return release_group(cluster, entry.second); });
   if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
 }
 
@@ -173,10 +172,9 @@ Async<> Handover::reserve_ids() {
 
 Async<> Handover::reserve_ids(MovingGroup& group, std::size_t count) {
   try {
-    while (group.is_classic() && group.is_carried() && group.reserved_ids.size() < count) {
-      auto id = co_await target_.reserve_member_id(group.group.id, group.protocol, lifetime(), settings_.guard);
-      group.reserved_ids.push_back(std::move(id));
-    }
+    while (group.is_classic() && group.is_carried() && group.reserved_ids.size() < count)
+      group.reserved_ids.push_back(
+          co_await target_.reserve_member_id(group.group.id, group.protocol, lifetime(), settings_.guard));
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     group.obstacle = std::string("the destination has refused to reserve a member id: ") + error.what();
@@ -242,8 +240,7 @@ Async<> Handover::close() {
 // ones stay in the list as spares, because prepared() hands out ids from its end.
 Async<> Handover::close(MovingGroup& group, bool may_have_lost_ids) {
   auto reserving = reserve_ids(group, dynamic_members(group) + (may_have_lost_ids ? group.reserved_ids.size() : 0));
-  const kafka::Group classic{group.group.id};
-  const auto there = co_await target_.describe_group(classic);
+  const auto there = co_await target_.describe_group({group.group.id});
   co_await reserving;
   if (there.members.size() != 1 || there.members.front().id != group.placeholder->member_id)
     group.obstacle = "its placeholder is no longer the only member at the destination";
@@ -286,8 +283,7 @@ Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups) {
 }
 
 Async<> remove_former_members(kafka::Client& former, PreparedGroups groups) {
-  auto removing = cutover::for_each(groups, [&](const auto& group) { return remove_static_members(former, group); });
-  co_await removing;
+  co_await cutover::for_each(groups, [&](const auto& group) { return remove_static_members(former, group); });
 }
 
 }  // namespace proxy::switching

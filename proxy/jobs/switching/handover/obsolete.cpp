@@ -38,9 +38,8 @@ Async<> add_abandoned(Journal& active, Journal& standby, ObsoleteCopies& obsolet
     return !record || !record->is_promoted() || record->source_cluster_id != standby.cluster_id() ||
            record->source_topic_id != topic.id;
   });
-  auto noting = cutover::for_each(
+  co_await cutover::for_each(
       topics, [&](const SelectedTopic& topic) { return note_if_abandoned(destination, source, topic, obsolete); });
-  co_await noting;
 }
 
 Async<> note_if_missing(const Site& active, kafka::Client& standby, kafka::Group group,
@@ -98,9 +97,8 @@ Async<GroupPartitions> find_obsolete_offsets(const Site& active, kafka::Client& 
   auto groups = co_await list_application_groups(standby);
   std::erase_if(groups, [](const kafka::Group& one) { return !one.is_empty || one.type == kafka::GroupType::share; });
   std::map<std::string, kafka::GroupOffsets> missing;
-  auto noting = cutover::for_each(
+  co_await cutover::for_each(
       groups, [&](const kafka::Group& group) { return note_if_missing(active, standby, group, missing); });
-  co_await noting;
 
   GroupPartitions obsolete;
   if (missing.empty()) co_return obsolete;
@@ -116,9 +114,8 @@ Async<GroupPartitions> find_obsolete_offsets(const Site& active, kafka::Client& 
 }
 
 Async<> remove_offsets(kafka::Client& standby, GroupPartitions offsets, kafka::SendGuard guard) {
-  auto removing = cutover::for_each(
+  co_await cutover::for_each(
       offsets, [&](const auto& entry) { return remove_offsets_of(standby, {entry.first}, entry.second, guard); });
-  co_await removing;
 }
 
 }  // namespace proxy::switching

@@ -59,8 +59,7 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
         joined = there;
       }
       co_await release(group, there, outcome);
-      auto restarted = co_await find_restarted(group, *joined);
-      outcome.late.merge(restarted);
+      outcome.late.merge(co_await find_restarted(group, *joined));
       outcome.is_released = true;
     } catch (const std::runtime_error& error) {
       if (scheduler_.now() < deadline_ + lease) continue;
@@ -83,8 +82,7 @@ Async<MemberHashes> Rejoining::find_restarted(const PreparedGroup& group, const 
   if (std::ranges::none_of(group.members, &CarriedMember::is_static)) co_return MemberHashes();
   // The wait also keeps a static member carried while librdkafka sends the commits that were queued behind its join.
   co_await scheduler_.sleep(2 * heartbeat_interval);
-  const kafka::Group classic{group.id};
-  const auto there = co_await journal_.site().client.describe_group(classic);
+  const auto there = co_await journal_.site().client.describe_group({group.id});
   auto restarted = replaced_members(group, joined, there);
   for (const auto& member : group.members)
     if (member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id))
@@ -114,10 +112,7 @@ Async<kafka::Nothing> Rejoining::record_progress() {
   if (auto& plan = next.attempt.groups)
     std::erase_if(plan->awaited, [this](std::uint64_t group) { return released_groups_.contains(group); });
   const bool is_recorded = next.attempt == state.attempt;
-  if (!is_recorded) {
-    const bool has_won = co_await journals_.advance(next);
-    if (!has_won) throw RetriableError("the journal has changed meanwhile");
-  }
+  if (!is_recorded && !co_await journals_.advance(next)) throw RetriableError("the journal has changed meanwhile");
   const auto& recorded = is_recorded ? state : next;
   co_await await_instances(journal_, recorded);
   co_return kafka::Nothing();

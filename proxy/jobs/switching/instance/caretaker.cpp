@@ -92,8 +92,7 @@ Async<> Caretaker::initialise() {
 // Neither cluster's trouble may keep the work at the other one from being done.
 Async<> Caretaker::tidy(State state) {
   static constexpr std::array jobs{&Caretaker::finish_promotions, &Caretaker::tend_former, &Caretaker::tend_journals};
-  auto working = cutover::for_each(jobs, [this, &state](auto job) { return (this->*job)(state); });
-  co_await working;
+  co_await cutover::for_each(jobs, [this, &state](auto job) { return (this->*job)(state); });
 }
 
 Async<> Caretaker::finish_promotions(State state) {

@@ -43,8 +43,7 @@ void Instance::retire() {
 
 // Without its bounds it stays in the journals as if it had been killed, so that a failover knows what is missing.
 Async<> Instance::leave() {
-  const bool are_bounds_stored = co_await bounds_.store_at_end();
-  if (are_bounds_stored) co_await presence_.leave();
+  if (co_await bounds_.store_at_end()) co_await presence_.leave();
 }
 
 Member Instance::describe() {

@@ -84,9 +84,7 @@ Async<> StandbyUpkeep::tend_copies(State state) {
     co_await journals_.advance(next);
     co_return;
   }
-  auto deleting =
-      cutover::for_each(due, [&](const auto& entry) { return delete_copy(entry.first, entry.second, state); });
-  co_await deleting;
+  co_await cutover::for_each(due, [&](const auto& entry) { return delete_copy(entry.first, entry.second, state); });
 }
 
 Async<> StandbyUpkeep::delete_copy(std::string name, ObsoleteCopy copy, State state) {

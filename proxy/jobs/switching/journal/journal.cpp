@@ -158,8 +158,7 @@ Async<> Journal::read_from(kafka::Leader leader) {
   // A Fetch at the end of the log would wait for records, and delay the next read.
   const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
   for (bool is_at_end = content_.offset == end; !is_at_end;) {
-    const kafka::FetchRequest request{content_.offset, kafka::FetchMode::alone};
-    auto slice = co_await read_slice(view, request);
+    auto slice = co_await read_slice(view, {content_.offset, kafka::FetchMode::alone});
     auto& rest = slice.fetched.records;
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
       const std::int64_t offset = codec::load<codec::RecordBatchHeader>(batch).base_offset;
@@ -358,8 +357,7 @@ Async<> Journal::record(BoundsReport report, OffsetBounds bounds) {
   // The random part keeps the chunks of an equal report from being taken for those that are about to be erased.
   report.bounds = describe_blob(report.term, fmt::format("bounds-{:08x}", scheduler_.random()), content);
   co_await store(report.bounds, content);
-  auto appending = append({entry(bounds_key(report.id), serialize(report))});
-  co_await appending;
+  co_await append({entry(bounds_key(report.id), serialize(report))});
 }
 
 Async<> Journal::inquire() {
@@ -403,8 +401,7 @@ Async<> Journal::store(Blob blob, std::string content) {
     auto chunk = content.substr(static_cast<std::size_t>(i) * chunk_size, chunk_size);
     if (const auto stored = content_.chunks.find(key); stored != content_.chunks.end() && stored->second.bytes == chunk)
       continue;
-    auto appending = append({entry(key, std::move(chunk))});
-    co_await appending;
+    co_await append({entry(key, std::move(chunk))});
   }
 }
 

@@ -40,9 +40,8 @@ Async<> compare_user(const Site& source, const Site& target, const IdentifiedUse
     for (const auto& entry : before->metadata().topics)
       if (!entry.first.starts_with("__") && target.client.metadata().topics.contains(entry.first))
         topics.push_back(entry.first);
-    auto comparing = cutover::for_each(
+    co_await cutover::for_each(
         topics, [&](const std::string& topic) { return compare_topic(*before, *after, topic, compared, lost); });
-    co_await comparing;
   } catch (const kafka::Error& error) {
     facts.untested.emplace(user, error.what());
   }

@@ -62,8 +62,7 @@ Async<std::set<std::string>> PositionWatch::learn(std::vector<kafka::Group> grou
            (readers_.contains(one.id) && readers_.at(one.id).is_known);
   };
   std::erase_if(groups, is_known);
-  auto learning = cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
-  co_await learning;
+  co_await cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
   std::set<std::string> unknown;
   for (const auto& group : groups)
     if (!is_known(group)) unknown.insert(group.id);
@@ -76,8 +75,7 @@ Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cuto
   std::erase_if(groups, [this](const kafka::Group& one) {
     return (one.is_empty && !readers_.contains(one.id)) || one.type == kafka::GroupType::share;
   });
-  auto learning = cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
-  co_await learning;
+  co_await cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
 
   std::vector<Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
   std::set<std::string> read_topics;
@@ -89,8 +87,7 @@ Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cuto
   std::erase_if(topics, [&](const SelectedTopic& topic) { return !read_topics.contains(topic.name); });
   const auto partitions = cutover::partitions_of(topics);
   Ranges ranges;
-  auto measuring = cutover::for_each(partitions, [&](const TopicPartition& one) { return measure(one, ranges[one]); });
-  co_await measuring;
+  co_await cutover::for_each(partitions, [&](const TopicPartition& one) { return measure(one, ranges[one]); });
 
   GroupPositions positions;
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -112,9 +109,8 @@ Async<> commit_positions(kafka::Client& destination, GroupPositions positions, k
   std::map<std::string, kafka::GroupOffsets> by_group;
   for (const auto& one : positions.uncommitted)
     if (one.position) by_group[one.group.id][one.partition] = {*one.position};
-  auto committing = cutover::for_each(
+  co_await cutover::for_each(
       by_group, [&](const auto& entry) { return commit_starts(destination, {entry.first}, entry.second, guard); });
-  co_await committing;
 }
 
 Async<std::set<std::string>> find_stale_groups(cutover::Context& context, std::vector<kafka::Group> groups,
@@ -124,10 +120,9 @@ Async<std::set<std::string>> find_stale_groups(cutover::Context& context, std::v
   std::erase_if(groups, [](const kafka::Group& group) { return group.type == kafka::GroupType::share; });
   const Site active{context.source, context.config};
   auto obsolete = co_await find_obsolete_offsets(active, context.destination);
-  auto checking = cutover::for_each(groups, [&](const kafka::Group& group) {
+  co_await cutover::for_each(groups, [&](const kafka::Group& group) {
     return note_if_stale(context, group, names, obsolete[group.id], stale);
   });
-  co_await checking;
   co_return stale;
 }
 

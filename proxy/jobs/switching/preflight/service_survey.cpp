@@ -11,8 +11,7 @@ using Resource = kafka::Acl::Resource;
 
 Async<> add_broker_config(kafka::Client& client, std::int32_t node, bool needs_all, ClusterOffer& offer) {
   try {
-    auto config = co_await client.describe_broker_config(node);
-    offer.brokers.push_back(std::move(config));
+    offer.brokers.push_back(co_await client.describe_broker_config(node));
   } catch (const kafka::Error& error) {
     if (error.is_retriable() && needs_all) throw;
   }
@@ -75,8 +74,7 @@ Async<> add_needs(kafka::Client& target, const ClientUse& use, std::set<NeededAc
   if (use.kind != ClientUse::Kind::read_group) co_return;
   needs.insert({use.user, Resource::group, use.name, kafka::Permission::read});
   try {
-    const kafka::Group group{use.name};
-    const auto offsets = co_await target.group_offsets(group);
+    const auto offsets = co_await target.group_offsets({use.name});
     for (const auto& [partition, committed] : *offsets)
       if (committed.offset >= 0) needs.insert({use.user, Resource::topic, partition.topic, kafka::Permission::read});
   } catch (const kafka::Error& error) {
@@ -120,9 +118,8 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
     needs.push_back(*at);
   try {
     co_await login.client->refresh_metadata();
-    auto testing = cutover::for_each(
-        needs, [&](const NeededAccess& need) { return test_need(*login.client, need, facts.tested); });
-    co_await testing;
+    co_await cutover::for_each(needs,
+                               [&](const NeededAccess& need) { return test_need(*login.client, need, facts.tested); });
     // The needs that the target refuses are tested at the source too. If that also refuses one, the user loses nothing
     // by the switch, so it counts as allowed.
     std::erase_if(needs, [&](const NeededAccess& need) {
@@ -130,9 +127,7 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
       return login.former == nullptr || tested == facts.tested.end() || tested->second;
     });
     std::map<NeededAccess, bool> before;
-    testing =
-        cutover::for_each(needs, [&](const NeededAccess& need) { return test_need(*login.former, need, before); });
-    co_await testing;
+    co_await cutover::for_each(needs, [&](const NeededAccess& need) { return test_need(*login.former, need, before); });
     for (const auto& [need, was_allowed] : before) facts.tested[need] = !was_allowed;
   } catch (const kafka::Error& error) {
     facts.users.untested.emplace(login.user, error.what());
@@ -190,9 +185,7 @@ Async<AccessFacts> survey_access(const Site* source, const Site& target, Princip
     if (use.user == ClientUse::no_login) return !principals.has_other_certificates;
     return "User:" + use.user == target.client.cluster().principal();
   });
-  auto adding =
-      cutover::for_each(uses, [&](const ClientUse& use) { return add_needs(target.client, use, facts.needs); });
-  co_await adding;
+  co_await cutover::for_each(uses, [&](const ClientUse& use) { return add_needs(target.client, use, facts.needs); });
   std::vector<Async<>> tests;
   for (const auto& need : facts.needs)
     if (const auto login = principals.logins.find(need.user); login != principals.logins.end())

@@ -82,9 +82,7 @@ Async<std::set<std::string>> find_lagging(cutover::Context& context, const asses
                                                  one.lag() > 0 && !one.report.is_stopped && topic.source.exists())
         behind.push_back({topic.topic.name, static_cast<std::int32_t>(i)});
   std::set<std::string> lagging;
-  auto waiting =
-      cutover::for_each(behind, [&](const TopicPartition& one) { return note_if_lagging(context, one, lagging); });
-  co_await waiting;
+  co_await cutover::for_each(behind, [&](const TopicPartition& one) { return note_if_lagging(context, one, lagging); });
   co_return lagging;
 }
 
@@ -103,10 +101,9 @@ Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::C
   std::map<std::string, mapping::Handover::Topic> described;
   for (const auto& topic : topics) described[topic.name] = {topic.id, topic.destination_id};
   const auto partitions = cutover::partitions_of(topics);
-  auto describing = cutover::for_each(partitions, [&](const TopicPartition& partition) {
+  co_await cutover::for_each(partitions, [&](const TopicPartition& partition) {
     return add_writers(source, partition, described.at(partition.topic));
   });
-  co_await describing;
   co_return described;
 }
 
@@ -126,10 +123,9 @@ Async<SwitchSurvey> survey(cutover::Context& context, const assessment::Facts& f
   const auto described = co_await describe_writers(context.source, topics);
   survey.positions = co_await positions.look(survey.source.groups, topics);
   survey.stale_groups = co_await find_stale_groups(context, survey.target.groups, topics);
-  auto checking = cutover::for_each(survey.target.metadata.topics, [&](const auto& entry) {
+  co_await cutover::for_each(survey.target.metadata.topics, [&](const auto& entry) {
     return note_if_leftover(context.destination, entry.first, survey);
   });
-  co_await checking;
   for (const auto& entry : described) survey.writers += entry.second.writers.size();
   survey.lagging = co_await lagging;
   co_return survey;

@@ -53,9 +53,7 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
     missing->require({Severity::warning, "to keep positions when a topic moves", {Permission::read}},
                      topic_resource(records_topic_name), following);
   }
-  const bool is_denied =
-      co_await at_source.is_denied(clusters.source.probe_group(clusters.group, kafka::Permission::read));
-  if (is_denied)
+  if (co_await at_source.is_denied(clusters.source.probe_group(clusters.group, kafka::Permission::read)))
     at_source.add({Severity::problem, "for the merge's consumer group", {kafka::Permission::read}},
                   group_resource(clusters.group));
   at_source.report(clusters.source, report);

@@ -42,9 +42,8 @@ struct GroupCheck {
 };
 
 Async<> check_following_group(MergeClusters& clusters, const MergeReach& reach, std::string name, GroupCheck& check) {
-  const kafka::Group group{name};
   try {
-    const auto commits = co_await clusters.source.group_offsets(group);
+    const auto commits = co_await clusters.source.group_offsets({name});
     if (following::is_of_a_job(*commits)) co_return;
     for (const auto& entry : *commits) {
       if (!reach.destinations.contains(entry.first.topic)) continue;
@@ -58,9 +57,7 @@ Async<> check_following_group(MergeClusters& clusters, const MergeReach& reach, 
     check.groups.insert(name);
     check.at_source.add({Severity::problem, following_purpose, {Permission::describe}}, group_resource(name));
   }
-  const bool is_denied =
-      co_await check.at_destination.is_denied(clusters.destination.probe_group(name, Permission::read));
-  if (is_denied)
+  if (co_await check.at_destination.is_denied(clusters.destination.probe_group(name, Permission::read)))
     check.at_destination.add({Severity::problem, following_purpose, {Permission::read}}, group_resource(name));
 }
 

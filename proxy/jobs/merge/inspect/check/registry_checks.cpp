@@ -66,8 +66,7 @@ Async<> find_shared_ids(MergeClusters& clusters, MergeReport& report) {
     return has_schema_ids(clusters.source, shared[index], budget);
   });
   for (std::size_t index = 0; index < shared.size(); ++index) {
-    const bool has_ids = co_await samples.result(index);
-    if (!has_ids) continue;
+    if (!co_await samples.result(index)) continue;
     const auto& topic = shared[index];
     const TopicPartition to{clusters.destination_of(topic.name), 0};
     const MergeSettings settings{{topic.id, clusters.destination.metadata().topic(to.topic).id}};

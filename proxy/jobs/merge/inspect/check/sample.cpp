@@ -30,8 +30,7 @@ Async<LogSlice> read_at(MergeClusters& clusters, const SurveyedPartition& partit
   KafkaLog<> log(clusters.source, partition.from);
   const auto leader = co_await log.leader(freshness);
   const LogView source{clusters.scheduler, log, leader, partition.settings->is_source_compacted, "source"};
-  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
-  co_return co_await read_slice(source, request);
+  co_return co_await read_slice(source, {offset, kafka::FetchMode::lookup, 16 << 10});
 }
 
 }  // namespace
@@ -45,8 +44,8 @@ Async<std::optional<Sample>> read_sample(MergeClusters& clusters, std::span<cons
   int fetches_left = 8;  // for markers and aborted batches
   for (const auto& partition : partitions)
     for (auto offset = first_sampled(partition); offset < partition.stable_end && fetches_left-- > 0;) {
-      auto reading = clusters.source.retry(std::bind_front(read_at, std::ref(clusters), std::cref(partition), offset));
-      auto slice = co_await reading;
+      auto slice =
+          co_await clusters.source.retry(std::bind_front(read_at, std::ref(clusters), std::cref(partition), offset));
       if (!committed_batches(slice).empty()) co_return Sample{&partition, std::move(slice)};
       offset = slice.to;
     }

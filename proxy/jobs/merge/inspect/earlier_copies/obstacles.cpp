@@ -24,8 +24,7 @@ Async<std::optional<Finding>> Obstacles::find(const SurveyedPartition& partition
     auto limit = std::max<Scheduler::Duration>(deadline_ - clusters_.scheduler.now(), patience);
     // The running merge makes the same search, over a link that has no room for two.
     if (partition.is_being_merged && clusters_.config.rate_max > 0) limit = patience;
-    const bool has_finished = co_await finishes_within(clusters_.scheduler, limit, try_first_start(partition));
-    if (has_finished) co_return std::nullopt;
+    if (co_await finishes_within(clusters_.scheduler, limit, try_first_start(partition))) co_return std::nullopt;
   } catch (const FindingError& error) {
     co_return Finding{&error.type(), Severity::problem, {}, error.what()};
   } catch (const BlockedError& error) {

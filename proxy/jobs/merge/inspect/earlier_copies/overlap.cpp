@@ -128,8 +128,8 @@ class OverlapSearch {
     const auto extent = topic_.partitions.at(static_cast<std::size_t>(place));
     const verification::Log log{
         clusters_.destination, {topic_.name, place}, "destination", topic_.config && is_compacted(*topic_.config)};
-    auto looking = log.client.retry(std::bind_front(&OverlapSearch::first_possible_copy, this, log.partition, extent));
-    const auto from = co_await looking;
+    const auto from =
+        co_await log.client.retry(std::bind_front(&OverlapSearch::first_possible_copy, this, log.partition, extent));
     const auto turn = co_await destination_readers_.acquire(1);
     verification::ReadShare share{resources_.reads, turn};
     for (verification::LogScanner scanner(log, share, from, extent.stable); !may_overlap_ && !scanner.is_at_end();
@@ -232,8 +232,7 @@ Async<bool> may_overlap(Resources& resources, Partitions sources, const Searched
     const auto round = std::exchange(rest, rest.subspan(count)).first(count);
     if (searched.empty()) continue;
     OverlapSearch search(resources, topic, authors, memory, offsets, 1);
-    const bool has_found = co_await search.run(round, searched);
-    if (has_found) co_return true;
+    if (co_await search.run(round, searched)) co_return true;
   }
   if (!is_incomplete) co_return false;
   OverlapSearch search(resources, topic, authors, memory, all_offsets, all_offsets / capacity + 1);

@@ -9,8 +9,7 @@ namespace {
 Async<> find_refusal(kafka::Client& destination, following::GroupWatch& watch, std::string name) {
   try {
     co_await destination.probe_group(name, kafka::Permission::read);
-    const kafka::Group group{name};
-    const auto description = co_await destination.describe_group(group);
+    const auto description = co_await destination.describe_group({name});
     if (!description.members.empty()) watch.note_refusal(name, following::members_refusal);
   } catch (const kafka::Error& error) {
     if (error.is_authorization_failure()) watch.note_refusal(name, error.what());

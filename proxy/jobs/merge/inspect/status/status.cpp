@@ -77,10 +77,8 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
       if (is_problem && until > 0 && !partition.is_committed()) state.findings.back().remedy = "Let the merge go on";
       is_explained = is_explained || (is_problem && until == 0);
     }
-  if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled) {
-    auto finding = co_await explain_stall(clusters.destination, partition.to.topic);
-    state.findings.push_back(std::move(finding));
-  }
+  if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled)
+    state.findings.push_back(co_await explain_stall(clusters.destination, partition.to.topic));
   // The stored findings trail the commits by seconds.
   if (lag.offsets == 0)
     std::erase_if(state.findings, [](const Finding& one) {
@@ -123,9 +121,8 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
 // An instance commits that it is stalled, unless it has never found its position. So partitions
 // whose records have long been waiting are watched until one of them advances.
 Async<bool> makes_progress(MergeClusters& clusters, std::map<TopicPartition, std::int64_t> positions) {
-  const kafka::Group group{clusters.group};
   for (const auto deadline = clusters.scheduler.now() + stall_limit; clusters.scheduler.now() < deadline;) {
-    const auto commits = co_await clusters.source.group_offsets(group);
+    const auto commits = co_await clusters.source.group_offsets({clusters.group});
     for (const auto& [partition, position] : positions)
       if (const auto commit = find_commit(*commits, partition); commit && commit->position > position) co_return true;
     co_await clusters.scheduler.sleep(std::chrono::milliseconds(500));

@@ -55,11 +55,9 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
 }
 
 Async<> try_to_measure(MergeClusters& clusters, SurveyedPartition& partition) {
-  auto pending = clusters.source.retry(
-      [&clusters, &partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); });
   try {
-    auto measured = co_await pending;
-    partition = std::move(measured);
+    partition = co_await clusters.source.retry(
+        [&clusters, &partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); });
   } catch (const std::runtime_error& error) {
     partition.failure = error.what();
   }
@@ -98,8 +96,7 @@ Async<> await_first_position(MergeClusters& clusters, const SelectedTopic& topic
   const auto deadline = clusters.scheduler.now() + idle_metadata_interval(clusters.source.metadata()) + patience;
   const auto stored = clusters.positions.find(key);
   for (bool has_begun = stored && stored->source_topic_id() == topic.id; !has_begun;) {
-    const bool may_begin = co_await may_be_running(clusters, list);
-    if (!may_begin || clusters.scheduler.now() > deadline) break;
+    if (!co_await may_be_running(clusters, list) || clusters.scheduler.now() > deadline) break;
     const auto commits = co_await clusters.source.group_offsets(group);
     has_begun = find_commit(*commits, key.source).has_value();
     if (!has_begun)
@@ -196,8 +193,7 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
 }
 
 Async<> add_commits_without_destination(MergeClusters& clusters, std::span<SurveyedPartition> partitions) {
-  const kafka::Group group{clusters.group};
-  const auto commits = co_await clusters.source.group_offsets(group);
+  const auto commits = co_await clusters.source.group_offsets({clusters.group});
   for (auto& partition : partitions)
     if (const auto commit = find_commit(*commits, partition.from); commit && !partition.has_destination)
       partition.choice = commit->pair ? PositionChoice{.outdated = commit} : PositionChoice{Position{*commit}};

@@ -27,8 +27,7 @@ Async<std::optional<Found>> find_record(kafka::Client& cluster, TopicPartition p
   const auto leader = co_await log.leader(kafka::Freshness::refreshed);
   const LogView view{cluster.scheduler(), log, leader, true, cluster.cluster().role().c_str()};
   for (auto offset = range.from; offset < range.to;) {
-    const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 128 << 10};
-    auto slice = co_await read_slice(view, request);
+    auto slice = co_await read_slice(view, {offset, kafka::FetchMode::lookup, 128 << 10});
     if (slice.to == slice.from) break;
     auto& rest = slice.fetched.records;
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
@@ -62,10 +61,9 @@ Async<StoredRecord> RecordTracer::trace(TopicPartition partition, std::int64_t o
   const auto log = co_await log_range(destination_, partition);
   if (!log.contains(offset))
     throw FatalError(fmt::format("the partition has committed records from offset {} to before {}", log.from, log.to));
-  auto finding = destination_.retry([&](kafka::Freshness) {
+  const auto found = co_await destination_.retry([&](kafka::Freshness) {
     return find_record(destination_, partition, {offset, offset + 1}, [](const HashedRecord&) { return true; });
   });
-  const auto found = co_await finding;
   if (!found) throw FatalError("the offset has a transaction marker, or compaction has removed its record");
 
   StoredRecord stored{partition, topic.id, found->header, found->record};
@@ -100,8 +98,8 @@ Async<std::optional<OriginalRecord>> find_original(kafka::Client& source, const 
     const auto earliest = first + stored.record.offset - stored.header.base_offset;
     const OffsetRange range{std::max(earliest, log.from), std::min(earliest + span->gaps + 1, log.to)};
     const IsSought is_same = [&](const HashedRecord& one) { return is_same_record(stored.record, stored.header, one); };
-    auto finding = source.retry([&](kafka::Freshness) { return find_record(source, partition, range, is_same); });
-    const auto found = co_await finding;
+    const auto found =
+        co_await source.retry([&](kafka::Freshness) { return find_record(source, partition, range, is_same); });
     if (found) co_return OriginalRecord{partition, found->record.offset, {found->header.producer_id}};
   }
   co_return std::nullopt;

@@ -6,8 +6,7 @@ namespace proxy::inspect {
 
 Async<std::optional<codec::RecordBatchHeader>> header_at(kafka::Client& cluster, TopicPartition partition,
                                                          std::int64_t offset) {
-  const kafka::FetchRequest request{offset, kafka::FetchMode::alone, 1 << 10};
-  auto fetched = co_await cluster.read(partition, request);
+  auto fetched = co_await cluster.read(partition, {offset, kafka::FetchMode::alone, 1 << 10});
   const auto batch = codec::take_batch(fetched.records);
   if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) co_return std::nullopt;
   co_return codec::load<codec::RecordBatchHeader>(batch);
