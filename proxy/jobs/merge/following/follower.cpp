@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/following/follower.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/merge/model/findings.hpp"
 
 namespace proxy::following {
@@ -16,12 +18,11 @@ NextCommits next_commits(const Reading& reading, const Release& release, const s
     if (!topic.error.empty()) continue;
     const auto partitions = group_partitions(group, source, topic);
     const auto stamps = decide(topic, partitions, release.offsets(name, source, topic));
-    for (std::size_t index = 0; index < stamps.size(); ++index) {
-      const auto& stamp = stamps[index];
-      const auto& present = partitions[index];
+    for (const auto& [index, stamp, present, facts] :
+         std::views::zip(std::views::iota(0), stamps, partitions, topic.partitions)) {
       if (!is_renewal && present.commit == stamp.offset && present.followed == stamp.followed) continue;
-      auto& some = prevents_skipping(topic.partitions[index], present, stamp) ? commits.urgent : commits.others;
-      some.try_emplace({topic.destination, static_cast<std::int32_t>(index)}, commit_of(stamp));
+      auto& some = prevents_skipping(facts, present, stamp) ? commits.urgent : commits.others;
+      some.try_emplace({topic.destination, index}, commit_of(stamp));
     }
   }
   return commits;

@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/following/watch.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/merge/following/reader.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 
@@ -15,7 +17,7 @@ std::set<std::string> merged_topics(const MergedTopics& topics) {
     if (!topic.is_left_out()) names.insert(name);
   for (const auto& finding : topics.unlisted().findings())
     if (finding.is(merge_found::topic_unreadable) && finding.severity == Severity::problem)
-      names.insert(finding.subjects.begin(), finding.subjects.end());
+      names.insert_range(finding.subjects);
   return names;
 }
 
@@ -25,7 +27,7 @@ Async<const Reading*> GroupWatch::run_round(const MergedTopics& topics) {
   const auto began_at = clusters_.scheduler.now();
   auto listing = co_await list_selected_groups(clusters_);
   // A group is missing from the listing while its coordinator moves.
-  for (const auto& entry : groups_) listing.groups.insert(entry.first);
+  listing.groups.insert_range(std::views::keys(groups_));
   const Reading* result = &reading_;
   auto reason = listing.error.empty() ? "" : "some groups may be unlisted: " + listing.error;
   try {

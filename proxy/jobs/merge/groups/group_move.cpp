@@ -1,6 +1,8 @@
 #include "proxy/jobs/merge/groups/group_move.hpp"
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "config/patterns.hpp"
 #include "proxy/base/log.hpp"
 
@@ -58,9 +60,7 @@ Async<> GroupMove::plan() {
 }
 
 std::vector<GroupPlan> GroupMove::plans() const {
-  std::vector<GroupPlan> all;
-  std::ranges::transform(groups_, std::back_inserter(all), &MovingGroup::plan);
-  return all;
+  return groups_ | std::views::transform(&MovingGroup::plan) | std::ranges::to<std::vector>();
 }
 
 Async<> GroupMove::open_sources() {

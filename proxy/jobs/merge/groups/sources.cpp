@@ -14,7 +14,7 @@ bool has_position_key(const Source& source, const PositionKey& key) {
   // Kafka deletes a group's offsets with their topic, so the group could not have read on there either.
   if (key.source_id == clusters.source_id && clusters.destination_of(topic) == key.destination &&
       (source.deleted_topics.contains(topic) ||
-       std::ranges::count(source.selection.topics, topic, &SelectedTopic::name) > 0))
+       std::ranges::contains(source.selection.topics, topic, &SelectedTopic::name)))
     return true;
   return std::ranges::any_of(source.partitions, [&](const auto& entry) {
     const auto& first = entry.second.front();
@@ -24,7 +24,7 @@ bool has_position_key(const Source& source, const PositionKey& key) {
     // Only the commit tells a former id from that of a cloned site, which has the same topic id.
     const auto& known = first.choice.replaced ? first.choice.replaced : first.choice.position;
     return entry.first == topic && known && known->commit.details &&
-           std::ranges::count(known->commit.details->former_ids, key.source_id) > 0;
+           std::ranges::contains(known->commit.details->former_ids, key.source_id);
   });
 }
 

@@ -99,9 +99,7 @@ Async<std::size_t> Merger::close(std::vector<TopicPartition> partitions) {
 Async<> Merger::close() {
   follower_.reset();
   topic_task_ = {};
-  const auto keys = slots_ | std::views::keys;
-  std::vector<TopicPartition> all(keys.begin(), keys.end());
-  unacknowledged_ = co_await close(std::move(all));
+  unacknowledged_ = co_await close(slots_ | std::views::keys | std::ranges::to<std::vector>());
 }
 
 Async<bool> Merger::finish(MirrorOutcome outcome) {
@@ -274,11 +272,11 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   }
   status.total = retired_;
   status.findings = topics_.findings();
-  std::ranges::copy(topics_.unlisted().findings(), std::back_inserter(status.findings));
+  status.findings.append_range(topics_.unlisted().findings());
   if (auto unmatched = topics_.selection() ? unmatched_topics(*topics_.selection()) : std::nullopt)
     status.findings.push_back(std::move(*unmatched));
   const auto searches = first_starts_.progress();
-  for (const auto& entry : searches) status.findings.push_back(entry.second);
+  status.findings.append_range(std::views::values(searches));
   std::set<std::tuple<std::string, const FindingType*, Severity>> listed;  // one partition stands for its topic
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
@@ -306,7 +304,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   add_paused_topics(status);
   if (follower_) {
     status.following_groups = follower_->report().groups;
-    std::ranges::copy(follower_->report().findings, std::back_inserter(status.findings));
+    status.findings.append_range(follower_->report().findings);
   }
   for (auto& entry : problems) status.topic_problems.push_back(std::move(entry.second));
   std::ranges::stable_sort(status.topic_problems, {}, &TopicProblem::state);

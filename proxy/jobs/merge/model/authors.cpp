@@ -35,9 +35,9 @@ Async<Authors> Authors::read(const MergeRoute& route, std::set<std::string> sour
   for (const auto& [id, region] : regions)
     if (!source_ids.contains(id)) authors.others_.push_back({id, region});
   const auto& config = route.clusters.config;
-  authors.named_ids_.insert(config.other_source_ids.begin(), config.other_source_ids.end());
+  authors.named_ids_.insert_range(config.other_source_ids);
   for (const auto& [key, position] : route.clusters.positions.sources_of(route.to.topic, route.settings.destination_id))
-    if (std::ranges::count(config.other_merges, position.merge) > 0) authors.named_ids_.insert(key.source_id);
+    if (std::ranges::contains(config.other_merges, position.merge)) authors.named_ids_.insert(key.source_id);
   co_return authors;
 }
 

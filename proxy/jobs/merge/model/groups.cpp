@@ -189,7 +189,7 @@ Async<OnwardCopies> onward_copies(const MergeRoute& route) {
     }
     const auto details = commit->details.value_or(CommitDetails());
     copies.source_ids.insert(details.source_id.empty() ? destination.metadata().cluster_id : details.source_id);
-    copies.former_ids.insert(details.former_ids.begin(), details.former_ids.end());
+    copies.former_ids.insert_range(details.former_ids);
   }
   co_return copies;
 }
@@ -240,7 +240,7 @@ Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details) {
   const auto& stored = *commit->details;
   co_return !stored.is_clean && stored.partition == details.partition && stored.is_shifted == details.is_shifted &&
       stored.source_id == details.source_id && stored.is_joining == details.is_joining &&
-      (details.watches.empty() || std::ranges::count(stored.watches, details.watches.back()) > 0);
+      (details.watches.empty() || std::ranges::contains(stored.watches, details.watches.back()));
 }
 
 }  // namespace proxy

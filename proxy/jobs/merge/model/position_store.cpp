@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <ranges>
 
 #include "codec/crc32c.hpp"
 #include "proxy/jobs/copy/model/selection.hpp"
@@ -205,7 +206,7 @@ std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id) 
   for (const auto* first = table_->first_from("", ""); first != nullptr;) {
     const auto colon = first->first.find(':');
     const auto destination = first->first.substr(0, colon);
-    if (!destination.empty()) std::ranges::move(topics_of(source_id, destination), std::back_inserter(topics));
+    if (!destination.empty()) topics.append_range(topics_of(source_id, destination) | std::views::as_rvalue);
     first = colon == std::string::npos ? table_->after(*first, "") : table_->first_from(destination + ";", "");
   }
   return topics;

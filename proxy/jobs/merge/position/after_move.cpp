@@ -274,7 +274,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
   if (position.source && takeover.doubt.empty() && co_await may_have_returning_records(route, *position.source, before))
     takeover.doubt = "the source has failed over with records of the destination, which return to it";
   const bool is_reported =
-      std::ranges::count(takeover.findings, &merge_found::destination_truncated, &Finding::type) > 0;
+      std::ranges::contains(takeover.findings, &merge_found::destination_truncated, &Finding::type);
   if (has_lost && takeover.position < before && !is_reported)
     takeover.findings.push_back(
         {&merge_found::destination_truncated,

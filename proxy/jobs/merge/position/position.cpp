@@ -150,7 +150,7 @@ std::set<std::string> all_source_ids(const MergeRoute& route, const PositionFact
       ids.insert(entry.first.source_id);
   if (const auto& known = choice.replaced ? choice.replaced : choice.position; known && known->commit.pair) {
     ids.insert(source_id_of(route, *known));
-    if (const auto& details = known->commit.details) ids.insert(details->former_ids.begin(), details->former_ids.end());
+    if (const auto& details = known->commit.details) ids.insert_range(details->former_ids);
   }
   return ids;
 }

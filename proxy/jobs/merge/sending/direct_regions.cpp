@@ -12,7 +12,7 @@ Async<> DirectRegions::refresh() {
   co_await own.refresh();
   auto writers = clusters.positions.source_ids(route_.to.topic);
   writers.push_back(clusters.source_id);
-  std::ranges::copy(clusters.config.other_source_ids, std::back_inserter(writers));  // listeners have no positions
+  writers.append_range(clusters.config.other_source_ids);  // listeners have no positions
   source_ids_.clear();
   for (const auto& id : writers)
     if (const auto registered = own.table().regions().find(id); registered != own.table().regions().end())

@@ -19,7 +19,7 @@ Async<bool> is_from_clone(MergeClusters& clusters, PositionKey key, kafka::Group
     co_return std::ranges::none_of(*commits, [&](const auto& entry) {
       const auto details = parse_commit(entry.second).details;
       return !details || details->source_id.empty() || details->source_id == key.source_id ||
-             std::ranges::count(details->former_ids, key.source_id) > 0;
+             std::ranges::contains(details->former_ids, key.source_id);
     });
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
@@ -44,7 +44,7 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   if (clusters.is_one_cluster()) co_return ways;
 
   auto ids = former_clusters(clusters.destination_moves.record_of(route_.to.topic, route_.settings.destination_id));
-  ids.insert(ways.onward.former_ids.begin(), ways.onward.former_ids.end());
+  ids.insert_range(ways.onward.former_ids);
   const auto cluster_id = clusters.destination.metadata().cluster_id;
   ids.insert(cluster_id);
   std::set<std::string> confirmed = ways.onward.source_ids;

@@ -291,7 +291,7 @@ Async<> DestinationAdmin::end_histories() {
     ending.reserve(histories.size());
     for (const auto& entry : histories) ending.push_back(entry.second->end(0s));
     const auto have_ended = co_await gather(std::move(ending));
-    if (std::ranges::count(have_ended, false) == 0) co_return;
+    if (!std::ranges::contains(have_ended, false)) co_return;
   }
 }
 

@@ -108,7 +108,7 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
     note(selection.unmatched_message());
   if (const auto unmatched = unmatched_pauses(clusters_); unmatched && !selection_) note(unmatched->text());
   for (const auto& name : selection.left_out)
-    if (!selection_ || std::ranges::count(selection_->left_out, name) == 0)
+    if (!selection_ || !std::ranges::contains(selection_->left_out, name))
       note(fmt::format("topic {} is left out: {}", name, left_out_reason));
 
   std::map<std::string, std::vector<SelectedTopic>> by_destination;
@@ -127,7 +127,7 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
     const auto is_idle = [&](const SelectedTopic& one) {
       return !busy.contains(one.name) && is_settled(entry.first, one);
     };
-    if (std::ranges::count(findings_, Severity::problem, &Finding::severity) == 0 &&
+    if (!std::ranges::contains(findings_, Severity::problem, &Finding::severity) &&
         std::ranges::all_of(entry.second, is_idle))
       idle.push_back(entry.first);
     else
@@ -151,7 +151,7 @@ bool MergedTopics::is_settled(const std::string& destination, const SelectedTopi
   const auto target = listed.find(destination);
   return topic.settings && topic.delay.empty() && topic.settings->write_block.empty() &&
          topic.settings->shortage.empty() &&
-         std::ranges::count(topic.findings, Severity::problem, &Finding::severity) == 0 &&
+         !std::ranges::contains(topic.findings, Severity::problem, &Finding::severity) &&
          topic.settings->source_id == source.id && topic.partitions == source.partitions && target != listed.end() &&
          target->second.id == topic.settings->destination_id && !admin_.has_history(destination) &&
          !is_a_copy(clusters_.destination_moves.record_of(destination, target->second.id));
@@ -169,7 +169,7 @@ Async<> MergedTopics::judge_merge(const Selection& selection) {
   auto obstacle = clusters_.positions.problem();
   if (!obstacle && !claim_findings_ && !selection.topics.empty()) obstacle = co_await store_identity(selection);
   if (obstacle) found.push_back(std::move(*obstacle));
-  if (claim_findings_) found.insert(found.end(), claim_findings_->begin(), claim_findings_->end());
+  if (claim_findings_) found.append_range(*claim_findings_);
   found_.publish(findings_, std::move(found));
 }
 
@@ -396,7 +396,7 @@ std::vector<Finding> MergedTopics::findings() const {
     if (topic.renaming == Renaming::returning)
       left_out.subjects.insert(name);
     else
-      std::ranges::copy(topic.findings, std::back_inserter(all));
+      all.append_range(topic.findings);
   }
   if (!left_out.subjects.empty()) all.push_back(std::move(left_out));
   return all;

@@ -24,7 +24,7 @@ Async<bool> leads_to(MergeClusters& clusters, SelectedTopic topic, TopicRecord::
   if (original.cluster_id == clusters.destination.metadata().cluster_id) {
     if (original.topic == target.topic) co_return true;
     // A topic that this source feeds can close the circle in two steps, or under ever longer names.
-    if (std::ranges::count(clusters.positions.source_ids(original.topic), clusters.source_id) > 0 &&
+    if (std::ranges::contains(clusters.positions.source_ids(original.topic), clusters.source_id) &&
         !is_merged_from_copy(clusters, topic))
       co_return true;
   }

@@ -14,7 +14,7 @@ std::vector<Finding> TopicFindings::take(const std::string& topic) {
 
 void TopicFindings::publish(std::vector<Finding>& standing, std::vector<Finding> found) const {
   for (const auto& finding : found) {
-    if (mode_ != kafka::AdminMode::apply || std::ranges::count(standing, finding) > 0) continue;
+    if (mode_ != kafka::AdminMode::apply || std::ranges::contains(standing, finding)) continue;
     const auto topic = list_of(finding.subjects);
     if (finding.is(merge_found::not_merged))
       log::error(fmt::format("topic {} cannot be merged: {}", topic, finding.message), {{"code", finding.type->code}});

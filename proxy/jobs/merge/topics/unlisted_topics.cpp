@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/topics/unlisted_topics.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/merge/model/verdict.hpp"
 #include "proxy/jobs/merge/topics/topic_findings.hpp"
 
@@ -89,8 +91,8 @@ Async<> UnlistedTopics::review(Selection& selection) {
   if (unread_since_ && mode_ == kafka::AdminMode::apply) note_recreated_topics(selection);
   unread_since_.reset();
   names_.clear();
-  for (std::size_t index = 0; index < candidates.size(); ++index)
-    if (are_unlisted[index]) names_.insert(candidates[index]);
+  for (const auto& [name, is_unlisted] : std::views::zip(candidates, are_unlisted))
+    if (is_unlisted) names_.insert(name);
   TopicFindings(mode_).publish(findings_, std::move(found));
   if (selection.topics.empty() && names_.empty() && excluded.empty()) co_return;
   std::erase_if(selection.unmatched, [&](const std::string& pattern) {

@@ -246,7 +246,7 @@ class ForcedSwitch final : public cutover::Operation {
     }
     auto moved = state_;
     moved.active = target_.cluster_id();
-    moved.obsolete.insert(obsolete_.begin(), obsolete_.end());
+    moved.obsolete.insert_range(obsolete_);
     if (const auto hidden = hidden_topics(moved); !hidden.empty())
       report_.warn(found::data_loss, {}, "topic " + list_of(hidden) + " was deleted, so its copy will not be served");
   }
@@ -370,7 +370,7 @@ class ForcedSwitch final : public cutover::Operation {
     attempt.tables = describe_blob(term, "tables-" + run_.id, content);
     co_await target_.store(*attempt.tables, content);
     auto next = failed_over(state_, attempt);
-    next.obsolete.insert(obsolete_.begin(), obsolete_.end());
+    next.obsolete.insert_range(obsolete_);
     if (!co_await journals_.advance(next)) throw RetriableError("the journal has changed meanwhile");
   }
 

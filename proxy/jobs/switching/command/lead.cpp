@@ -140,7 +140,7 @@ Async<> Lead::announce() {
       throw FatalError("another switch has begun since the plan");
     next_ = begun(current, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
     for (const auto& one : shared_.unmoved) next_.attempt.unmoved.insert(checksum_of(one));
-    next_.obsolete.insert(shared_.deleted.begin(), shared_.deleted.end());
+    next_.obsolete.insert_range(shared_.deleted);
     if (!co_await journals_.advance(next_)) throw RetriableError("the journal has changed meanwhile");
   }
   check();
@@ -241,7 +241,7 @@ Async<> Lead::drain() {
     for (const auto& one : transactions) {
       if (!one.is_ongoing) continue;
       starved_.insert(one.id);
-      if (const mapping::ProducerId id{one.producer.producer_id}; std::ranges::count(paused_, id) == 0)
+      if (const mapping::ProducerId id{one.producer.producer_id}; !std::ranges::contains(paused_, id))
         paused_.insert(std::ranges::upper_bound(paused_, id), id);
     }
     if (starved_.empty()) throw RetriableError("transactional id " + list_of(ids) + " has an unfinished transaction");
@@ -281,7 +281,7 @@ Async<> Lead::level_copies() {
   co_await committing;
   co_await writing;
   const auto written = co_await comparing;
-  written_.insert(written.begin(), written.end());
+  written_.insert_range(written);
   if (!written.empty()) throw RetriableError("topic " + list_of(written) + " is still being written to");
 }
 

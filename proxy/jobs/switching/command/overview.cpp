@@ -100,7 +100,7 @@ Async<std::vector<Member>> find_members(Journals& journals, Journal& journal, cu
     members = co_await watch_members(journal);
     if (!watching.is_done()) co_await watching;
     std::erase_if(elsewhere, [&](const Member& one) {
-      return !one.is_instance || std::ranges::count(members, one.id, &Member::id) > 0;
+      return !one.is_instance || std::ranges::contains(members, one.id, &Member::id);
     });
   }
   for (const auto& instance : elsewhere) {

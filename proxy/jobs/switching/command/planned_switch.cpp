@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "proxy/jobs/copy/model/errors.hpp"
@@ -123,7 +124,7 @@ class PlannedSwitch final : public cutover::Operation {
     auto surveyed = co_await survey(context_.cutover, facts, options_, context_.positions, has_scram);
     const auto service = co_await serving;
     surveyed.proxied_producers = clients.seen.connected_producers;
-    for (const auto& login : command.principals.logins) surveyed.tested_users.insert(login.first);
+    surveyed.tested_users.insert_range(std::views::keys(command.principals.logins));
     surveyed.last_attempt = state_.attempt;
     if (const auto& blob = state_.attempt.standby_transactions)
       surveyed.standby_transactions = parse_checksums(command.journals.find(*blob).value_or(""));

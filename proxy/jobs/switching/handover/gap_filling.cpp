@@ -1,6 +1,7 @@
 #include "proxy/jobs/switching/handover/gap_filling.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "proxy/base/log.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
@@ -122,8 +123,8 @@ Async<> fill_gaps(Journals& journals, Presence& presence, State state) {
   pending.reserve(plan.gaps.size());
   for (const auto& gap : plan.gaps) pending.push_back(fill_gap(client, gap, region_of(state.attempt.from), guard));
   const auto are_filled = co_await gather(std::move(pending));
-  for (std::size_t i = 0; i < plan.gaps.size(); ++i)
-    if (!are_filled[i]) plan.unfilled_topics.insert(plan.gaps[i].partition.topic);
+  for (const auto& [gap, is_filled] : std::views::zip(plan.gaps, are_filled))
+    if (!is_filled) plan.unfilled_topics.insert(gap.partition.topic);
 
   gaps.are_open = false;
   gaps.unknown_instances = for_the_state(known.unknown_instances);

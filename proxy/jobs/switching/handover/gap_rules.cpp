@@ -16,13 +16,12 @@ KnownBounds combine_bounds(const BoundsEvidence& evidence, mapping::Term since, 
   bool knows_lost_journal = false;
   for (const auto& [head, bounds] : evidence.reports) {
     if (head.term >= since) known.bounds.merge(bounds);
-    if (head.term >= since && !head.has_ended)
-      for (const auto& topic : std::views::keys(bounds.by_topic)) known.live_topics.insert(topic);
+    if (head.term >= since && !head.has_ended) known.live_topics.insert_range(std::views::keys(bounds.by_topic));
     if (!head.has_ended && !is_current(head)) continue;
     accounted.insert(head.id);
     if (!head.peers) continue;
     knows_lost_journal = true;
-    unaccounted.insert(head.peers->begin(), head.peers->end());
+    unaccounted.insert_range(*head.peers);
   }
   for (const auto& [id, name] : unaccounted)
     if (!accounted.contains(id)) known.unknown_instances.insert(name);

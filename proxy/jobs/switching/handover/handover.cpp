@@ -255,7 +255,7 @@ Async<> Handover::await_return(Rejoining& rejoining, std::chrono::milliseconds p
   std::vector<Async<>> waiting;
   for (auto& entry : groups_) waiting.push_back(await_return(entry.second, rejoining));
   for (auto& one : waiting) co_await one;
-  history_.left.insert(rejoining.left().begin(), rejoining.left().end());
+  history_.left.insert_range(rejoining.left());
   // While clients are held, so are their heartbeats and commits. A short session can then expire, and a poll loop that
   // waits for a commit can exceed max.poll.interval.ms, so the pause counts toward the longest time between polls.
   for (auto& entry : groups_) note_lost(entry.second, history_.left, pause + settings_.settle);

@@ -1,6 +1,7 @@
 #include "proxy/jobs/switching/handover/left_fences.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
 #include "proxy/jobs/switching/journal/finding_types.hpp"
@@ -59,10 +60,9 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
       !note && (is_source ? state.phase != Phase::idle || attempt.cancelled.empty() : attempt.is_failover);
 
   LeftFences fences;
-  for (std::size_t i = 0; i < topics.size(); ++i) {
-    const auto& config = configs[i];
+  for (const auto& [topic, config] : std::views::zip(topics, configs)) {
     if (!config) continue;
-    const auto& name = topics[i].name;
+    const auto& name = topic.name;
     const auto owner = fence_owner_in(*config);
     const bool has_acl = acls.contains(fence_acls(name).front()), is_closed = has_acl || is_fenced(*config);
     const auto is_owner = [&](const std::string& id) { return fence_owner(id, name) == owner; };
@@ -73,7 +73,7 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
     if (!is_own) continue;
     if (is_closed) fences.closed.insert(name);
     if (is_fenced(*config) && !noted[name]) fences.forgotten.insert(name);
-    fences.targets.push_back({name, topics[i].partitions, "", owner.empty() ? fence_owner(state.active, name) : owner,
+    fences.targets.push_back({name, topic.partitions, "", owner.empty() ? fence_owner(state.active, name) : owner,
                               cutover::unfenced_state(*config, noted[name], !owner.empty(), has_acl)});
   }
   co_return fences;

@@ -108,7 +108,7 @@ Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription t
 Async<kafka::Nothing> Rejoining::record_progress() {
   const auto state = current();
   auto next = successor(state);
-  next.attempt.late_members.insert(late_members_.begin(), late_members_.end());
+  next.attempt.late_members.insert_range(late_members_);
   if (auto& plan = next.attempt.groups)
     std::erase_if(plan->awaited, [this](std::uint64_t group) { return released_groups_.contains(group); });
   const bool is_recorded = next.attempt == state.attempt;

@@ -39,7 +39,7 @@ Async<std::vector<kafka::Transaction>> list_all_transactions(kafka::Client& sour
   pending.reserve(missing.size());
   for (const auto& id : missing) pending.push_back(source.transaction(id));
   const auto described = co_await gather(std::move(pending));
-  transactions.insert(transactions.end(), described.begin(), described.end());
+  transactions.append_range(described);
   const auto afterwards = co_await confirm_coordinators(source);
   if (afterwards != coordinators) throw RetriableError("a transaction coordinator of the source has moved");
   co_return transactions;

@@ -1,5 +1,6 @@
 #include "proxy/jobs/switching/handover/transaction_mover.hpp"
 
+#include <ranges>
 #include <utility>
 
 namespace proxy::switching {
@@ -13,9 +14,7 @@ Async<std::vector<mapping::Handover::Transaction>> TransactionMover::move(
 }
 
 std::set<std::string> TransactionMover::ids() const {
-  std::set<std::string> all;
-  for (const auto& entry : moved_) all.insert(entry.first);
-  return all;
+  return moved_ | std::views::keys | std::ranges::to<std::set>();
 }
 
 Async<mapping::Handover::Transaction> TransactionMover::move_one(kafka::Transaction transaction) {

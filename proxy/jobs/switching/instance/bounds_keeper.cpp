@@ -68,7 +68,7 @@ OffsetBounds BoundsKeeper::selected_bounds(const Served& served, const config::M
   OffsetBounds selected;
   for (const auto& [key, partitions] : served.bounds->snapshot().by_topic) {
     const auto& name = names.contains(key) ? names.at(key) : key;
-    const bool is_left_out = name.starts_with("__") && std::ranges::count(config.topics, name) == 0;
+    const bool is_left_out = name.starts_with("__") && !std::ranges::contains(config.topics, name);
     if (served.topics.contains(name) && (is_left_out || !selects(config, name))) continue;
     for (const auto& [partition, bound] : partitions) selected.raise(name, partition, bound);
   }

@@ -30,7 +30,7 @@ bool Caretaker::is_in_charge(const State& state) {
     if (!other.is_instance) return other.id == state.attempt.id && state.phase != Phase::idle;
     return !other.is_retired && other.id < self_.id && (self_.standby.empty() || !other.standby.empty());
   };
-  return std::ranges::count(members, self_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
+  return std::ranges::contains(members, self_.id, &Member::id) && std::ranges::none_of(members, precedes);
 }
 
 Async<> Caretaker::supervise() {

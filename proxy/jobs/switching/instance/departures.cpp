@@ -18,7 +18,7 @@ InstanceIds instance_ids_in(const std::vector<Journal*>& journals) {
   for (const auto* journal : journals) {
     for (const auto& member : journal->members(Journal::gone_silence))
       if (member.is_instance) ids.running.insert(member.id);
-    for (const auto& entry : journal->instance_names()) ids.ended.insert(entry.first);
+    ids.ended.insert_range(std::views::keys(journal->instance_names()));
   }
   for (const auto* journal : journals)
     for (const auto& [id, report] : journal->bounds_reports()) {
@@ -36,12 +36,11 @@ Async<> Departures::tend(State state) {
   auto* standby = journals_.other_than(active);
   const bool has_standby = standby != nullptr && presence_.is_available(*standby);
   auto ids = instance_ids_in(has_standby ? journals_.all() : std::vector{&active});
-  if (seen_) seen_->insert(ids.running.begin(), ids.running.end());
+  if (seen_) seen_->insert_range(ids.running);
   if (!has_standby) {
     // One that stays suffices for a failover to notice that bounds are missing.
     const std::size_t kept_max = standby != nullptr ? 10 : 0;
-    auto surplus = ids.ended | std::views::drop(kept_max);
-    co_return co_await erase(active, std::set(surplus.begin(), surplus.end()));
+    co_return co_await erase(active, ids.ended | std::views::drop(kept_max) | std::ranges::to<std::set>());
   }
   // An instance whose file names another standby leaves no trace.
   if (seen_ == ids.running && ids.ended.empty() &&
@@ -66,9 +65,9 @@ Async<> Departures::store_high_watermarks(Journal& active, Journal& standby, map
     pending.push_back(client.offsets(topic.name, topic.partitions, kafka::OffsetSpec::high_watermark));
   const auto ends = co_await gather(std::move(pending));
   OffsetBounds bounds;
-  for (std::size_t i = 0; i < ends.size(); ++i) {
-    const auto topic = translation->to_client(selection.topics[i].id).text();
-    for (std::int32_t partition = 0; const auto end : ends[i]) bounds.raise(topic, partition++, end);
+  for (const auto& [selected, its_ends] : std::views::zip(selection.topics, ends)) {
+    const auto topic = translation->to_client(selected.id).text();
+    for (std::int32_t partition = 0; const auto end : its_ends) bounds.raise(topic, partition++, end);
   }
   const BoundsReport report{.id = std::string(BoundsReport::ended_instances), .term = term, .has_ended = true};
   co_await standby.record(report, bounds);

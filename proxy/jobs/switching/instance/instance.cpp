@@ -66,8 +66,7 @@ Async<> Instance::age_usage() {
 ClientView Instance::view_of(const State& state, const Journal& active) {
   ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
   view.bounds = bounds_.bounds_of(state.rank.term);
-  const auto hidden = hidden_topics(state);
-  view.obsolete_topics.insert(hidden.begin(), hidden.end());
+  view.obsolete_topics.insert_range(hidden_topics(state));
   if (orders_ && orders_->view.translation == view.translation) {
     view.first_batches = orders_->view.first_batches;
   } else if (state.rank.term > mapping::Term() && (orders_ || state.is_recent)) {

@@ -21,7 +21,7 @@ constexpr auto announcement_time = 20s;
 
 bool leads_a_partition(const kafka::Metadata& metadata, std::int32_t node) {
   return std::ranges::any_of(metadata.topics, [node](const auto& entry) {
-    return std::ranges::count(entry.second.leaders, node, &kafka::Leader::node) > 0;
+    return std::ranges::contains(entry.second.leaders, node, &kafka::Leader::node);
   });
 }
 

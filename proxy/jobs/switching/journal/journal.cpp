@@ -126,8 +126,7 @@ Async<> Journal::read_former_servers() {
   try {
     const auto records = co_await load_records(site_.client);
     for (const auto& [name, record] : records)
-      if (record && record->is_promoted())
-        content_.former_servers.insert(record->mirror.source.begin(), record->mirror.source.end());
+      if (record && record->is_promoted()) content_.former_servers.insert_range(record->mirror.source);
   } catch (const std::runtime_error& error) {
     // They matter only while the destination is silent.
     log::debug("cannot read the topic records at " + address() + ": " + error.what());

@@ -18,7 +18,7 @@ enum class Match {
 
 bool names_id(const State& state, const std::optional<Pairing>& pairing, const std::string& id) {
   const std::array named{state.first_cluster, state.active, state.former, state.attempt.from, state.attempt.to};
-  return !id.empty() && (std::ranges::count(named, id) > 0 || (pairing && pairing->servers.contains(id)));
+  return !id.empty() && (std::ranges::contains(named, id) || (pairing && pairing->servers.contains(id)));
 }
 
 bool names_address(const std::optional<Pairing>& pairing, const ClusterSighting& cluster) {

@@ -92,7 +92,7 @@ State opened(const State& state) {
 State rejoined(const State& state, std::optional<GroupTally> handover, const std::set<std::uint64_t>& late_members) {
   ensure(state.phase == Phase::open, "groups rejoin after the clients have moved");
   auto next = successor(state);
-  next.attempt.late_members.insert(late_members.begin(), late_members.end());
+  next.attempt.late_members.insert_range(late_members);
   next.attempt.groups.reset();
   next.attempt.handover = std::move(handover);
   return next;

@@ -1,7 +1,9 @@
 // What the preflight makes of the instances and their reports.
 #include <fmt/format.h>
 
+#include <ranges>
 #include "proxy/jobs/switching/journal/formats.hpp"
+
 #include "proxy/jobs/switching/preflight/readiness.hpp"
 #include "proxy/jobs/switching/preflight/service.hpp"
 
@@ -9,8 +11,7 @@ namespace proxy::switching {
 namespace {
 
 void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
-  Finding::Subjects members;
-  for (const auto& entry : clients.unseen_members()) members.insert(entry.second);
+  const auto members = clients.unseen_members() | std::views::values | std::ranges::to<std::set>();
   const auto topics = clients.bypassed_topics();
   if (!members.empty())
     report.refuse(found::member_bypass, members, "does not connect through the proxy",

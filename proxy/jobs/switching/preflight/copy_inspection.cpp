@@ -26,7 +26,7 @@ Async<FailoverNote> inspect_copies(Journal& standby, State state, const cutover:
     if (record->is_promoted() && !continues) note.stale.insert(topic.name);
   }
   for (const auto& finding : report.findings.all())
-    if (is_about_first_copy(finding)) note.incomplete.insert(finding.subjects.begin(), finding.subjects.end());
+    if (is_about_first_copy(finding)) note.incomplete.insert_range(finding.subjects);
   co_return note;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "proxy/jobs/switching/handover/obsolete.hpp"
 
@@ -81,7 +82,7 @@ Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cuto
   std::set<std::string> read_topics;
   for (const auto& group : groups) {
     pending.push_back(source_.group_offsets(group));
-    read_topics.insert(readers_.at(group.id).topics.begin(), readers_.at(group.id).topics.end());
+    read_topics.insert_range(readers_.at(group.id).topics);
   }
   const auto offsets = co_await gather(std::move(pending));
   std::erase_if(topics, [&](const SelectedTopic& topic) { return !read_topics.contains(topic.name); });
@@ -90,13 +91,13 @@ Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cuto
   co_await cutover::for_each(partitions, [&](const TopicPartition& one) { return measure(one, ranges[one]); });
 
   GroupPositions positions;
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    const auto& reader = readers_.at(groups[i].id);
+  for (const auto& [group, commits] : std::views::zip(groups, offsets)) {
+    const auto& reader = readers_.at(group.id);
     if (!reader.is_known) positions.unknown.insert(reader.group.id);
     for (const auto& topic : reader.topics)
       for (auto at = ranges.lower_bound({topic, 0}); at != ranges.end() && at->first.topic == topic; ++at) {
         const auto& [partition, range] = *at;
-        const auto commit = has_commit(*offsets[i], partition) ? offsets[i]->at(partition).offset : -1;
+        const auto commit = has_commit(*commits, partition) ? commits->at(partition).offset : -1;
         if (commit >= range.start && commit <= range.end) continue;
         positions.uncommitted.push_back(
             {reader.group, partition, were_empty_.contains(partition) ? std::optional(range.start) : std::nullopt});

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "codec/api_names.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
@@ -45,7 +46,7 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
     if (standing_of(facts, topic) == assessment::Standing::promoted && topic.source.exists())
       promoted.insert(topic.topic.name);
   }
-  for (const auto& entry : deleted_topics(facts, survey)) deleted.insert(entry.first);
+  deleted.insert_range(std::views::keys(deleted_topics(facts, survey)));
   refuse(report, found::unselected, topics_left_behind(facts.request.config, survey.source.metadata, selected),
          "neither mirrored nor excluded", "Name it in `switch.topics` or in `switch.exclude`");
   refuse(report, found::source_deleted, deleted, "deleted at the source, and the standby still has its records",
@@ -134,7 +135,7 @@ void judge_transactions(const SwitchSurvey& survey, cutover::Report& report) {
 
 void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& instances, cutover::Report& report) {
   Names mechanisms, missing, untested;
-  for (const auto& instance : instances) mechanisms.insert(instance.mechanisms.begin(), instance.mechanisms.end());
+  for (const auto& instance : instances) mechanisms.insert_range(instance.mechanisms);
   for (const auto& mechanism : mechanisms)
     if (!mechanism.starts_with("SCRAM-") || !survey.source.scram_users) untested.insert("any of " + mechanism);
   for (const auto& user : survey.source.scram_users.value_or(kafka::ScramUsers())) {
@@ -188,11 +189,10 @@ std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey) {
   std::set<std::string_view> suspects;
   for (const auto& there : survey.target.transactions)
     if (there.is_finished && !is_left_by_a_switch(there)) suspects.insert(there.id);
-  std::vector<kafka::Transaction> used;
-  std::ranges::copy_if(survey.source.transactions, std::back_inserter(used), [&](const kafka::Transaction& here) {
+  const auto is_used = [&](const kafka::Transaction& here) {
     return suspects.contains(here.id) && !survey.proxied_producers.contains(here.producer.producer_id);
-  });
-  return used;
+  };
+  return survey.source.transactions | std::views::filter(is_used) | std::ranges::to<std::vector>();
 }
 
 void judge_clusters(const assessment::Facts& facts, const SwitchSurvey& survey, const ClientFacts& clients,
@@ -206,8 +206,8 @@ void judge_clusters(const assessment::Facts& facts, const SwitchSurvey& survey, 
   judge_transactions(survey, report);
   judge_logins(survey, clients.instances, report);
   constexpr std::size_t denials_max = 5;
-  for (std::size_t i = 0; i < std::min(survey.denials.size(), denials_max); ++i)
-    report.refuse(found::not_permitted, {}, survey.denials[i]);
+  for (const auto& denial : survey.denials | std::views::take(denials_max))
+    report.refuse(found::not_permitted, {}, denial);
   if (const auto rows = facts.topics.size() + survey.source.transactions.size() + survey.writers;
       rows > mapping::Translation::rows_max)
     report.refuse(found::table_limit, {},

@@ -1,4 +1,6 @@
+#include <ranges>
 #include "codec/api_names.hpp"
+
 #include "proxy/jobs/copy/topics/fence_marks.hpp"
 #include "proxy/jobs/switching/handover/transaction_mover.hpp"
 #include "proxy/jobs/switching/preflight/readiness.hpp"
@@ -77,10 +79,10 @@ Async<> note_if_lagging(cutover::Context& context, TopicPartition partition, std
 Async<std::set<std::string>> find_lagging(cutover::Context& context, const assessment::Facts& facts) {
   std::vector<TopicPartition> behind;
   for (const auto& topic : facts.topics)
-    for (std::size_t i = 0; i < topic.partitions.size(); ++i)
-      if (const auto& one = topic.partitions[i]; one.progress == assessment::PartitionFacts::Progress::behind &&
-                                                 one.lag() > 0 && !one.report.is_stopped && topic.source.exists())
-        behind.push_back({topic.topic.name, static_cast<std::int32_t>(i)});
+    for (const auto& [index, one] : std::views::enumerate(topic.partitions))
+      if (one.progress == assessment::PartitionFacts::Progress::behind && one.lag() > 0 && !one.report.is_stopped &&
+          topic.source.exists())
+        behind.push_back({topic.topic.name, static_cast<std::int32_t>(index)});
   std::set<std::string> lagging;
   co_await cutover::for_each(behind, [&](const TopicPartition& one) { return note_if_lagging(context, one, lagging); });
   co_return lagging;

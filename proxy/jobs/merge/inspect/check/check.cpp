@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "proxy/checks/permissions.hpp"
 #include "proxy/jobs/merge/inspect/check/group_checks.hpp"
 #include "proxy/jobs/merge/inspect/check/registry_checks.hpp"
@@ -101,10 +103,9 @@ Async<std::vector<inspect::SurveyedPartition>> check_positions(MergeClusters& cl
   std::vector<Async<std::optional<Finding>>> pending;
   pending.reserve(partitions.size());
   for (const auto& partition : partitions) pending.push_back(finder.find(partition));
-  for (std::size_t index = 0; index < partitions.size(); ++index) {
-    auto& partition = partitions[index];
+  for (auto [partition, search] : std::views::zip(partitions, pending)) {
     try {
-      const auto obstacle = co_await pending[index];
+      const auto obstacle = co_await search;
       if (finder.beginnings().contains(partition.from)) partition.first_offset = finder.beginnings().at(partition.from);
       if (!obstacle) continue;
       auto finding = of_topic(*obstacle, partition.from);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "proxy/checks/permissions.hpp"
 #include "proxy/jobs/merge/following/findings.hpp"
 #include "proxy/jobs/merge/following/reader.hpp"
@@ -93,8 +95,7 @@ Async<> check_following(MergeClusters& clusters, MergeReport& report) {
 
 void check_shared_topics(const MergeReach& earlier, MergeReport& report) {
   if (!earlier.has_groups && !report.reach.has_groups) return;
-  std::set<std::string> written;
-  for (const auto& entry : earlier.destinations) written.insert(entry.second);
+  const auto written = earlier.destinations | std::views::values | std::ranges::to<std::set>();
   for (const auto& [topic, destination] : report.reach.destinations)
     if (written.contains(destination)) report_shared_topic(report, topic, destination);
 }

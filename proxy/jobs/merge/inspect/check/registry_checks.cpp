@@ -41,7 +41,7 @@ Async<bool> has_schema_ids(kafka::Client& source, SelectedTopic topic, verificat
       for (verification::LogScanner scanner(log, share, std::max(start, end - offsets_max), end); !scanner.is_at_end();
            scanner.skip_batch()) {
         if (!scanner.advance()) co_await scanner.fetch(false);
-        batches.insert(batches.end(), scanner.batch().begin(), scanner.batch().end());
+        batches.append_range(scanner.batch());
       }
       if (batches.empty()) continue;
       schemas::IdDetector detector;

@@ -96,7 +96,7 @@ class SampleRehearsal {
       outcome_.findings.push_back(untranslated_record(route_, offset, use, error.obstacle, Reach::foreseen));
       const auto next = cure_for(kind, inspect::has_only_longs(slice_, part));
       // The part has real ids if one has passed, so the bytes of a single record are no reason to ignore it.
-      const bool has_ids = std::ranges::count(passed_, part, &schemas::Use::part) > 0;
+      const bool has_ids = std::ranges::contains(passed_, part, &schemas::Use::part);
       if (cure == Cure::none && !(next == Cure::ignore && has_ids)) cure = next;
       is_stopped_[part] = next != Cure::translate;
     }

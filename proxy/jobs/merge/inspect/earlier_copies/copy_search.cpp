@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "proxy/base/finally.hpp"
 #include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/merge/inspect/earlier_copies/start_rules.hpp"
@@ -151,8 +153,7 @@ Async<Partitions> CopySearch::survey_sources() {
 // Empty if nothing can be found. Otherwise `all` is surveyed again, as other instances may have begun partitions.
 Async<Verdicts> CopySearch::compare(Partitions& all) {
   constexpr std::size_t bytes_per_record = 200, memory_min = 3 << 20;
-  Partitions sources;
-  std::ranges::copy_if(all, std::back_inserter(sources), has_records_to_begin);
+  auto sources = all | std::views::filter(has_records_to_begin) | std::ranges::to<Partitions>();
   if (sources.empty()) co_return Verdicts();
   std::size_t wanted = memory_min * sources.size();
   for (const auto& source : sources)

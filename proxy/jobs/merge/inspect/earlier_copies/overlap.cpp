@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/inspect/earlier_copies/overlap.hpp"
 
+#include <ranges>
+
 #include "codec/frame.hpp"
 #include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/merge/topics/destination_topic.hpp"
@@ -210,10 +212,8 @@ Async<bool> may_overlap(Resources& resources, Partitions sources, const Searched
   const auto authors = co_await authors_of(resources.clusters, sources);
   std::ranges::stable_sort(sources, {}, &SurveyedPartition::to);
   std::set<std::int32_t> filled;
-  for (std::int32_t place = 0; const auto& extent : topic.partitions) {
-    if (extent.start < extent.end) filled.insert(place);
-    ++place;
-  }
+  for (const auto& [place, extent] : std::views::enumerate(topic.partitions))
+    if (extent.start < extent.end) filled.insert(static_cast<std::int32_t>(place));
   const auto capacity = 2 * OverlapSearch::words_for(memory);
   std::size_t all_offsets = 0;
   bool is_incomplete = false;

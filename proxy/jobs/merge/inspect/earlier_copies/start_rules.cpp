@@ -45,7 +45,7 @@ Findings with_one_import(const MergeClusters& clusters, const Findings& findings
                              count, writer_text(Author::client, "")),
                  earlier_copies_remedy(clusters)};
   for (const auto& one : findings.all())
-    if (one.is(merge_found::copied_by_tool)) joined.subjects.insert(one.subjects.begin(), one.subjects.end());
+    if (one.is(merge_found::copied_by_tool)) joined.subjects.insert_range(one.subjects);
   others.push_back(std::move(joined));
   return Findings(std::move(others));
 }

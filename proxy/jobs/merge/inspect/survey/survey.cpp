@@ -173,7 +173,7 @@ Async<std::vector<SurveyedPartition>> survey_partitions(MergeClusters& clusters,
     try {
       const auto partitions = co_await entry.second;
       if (partitions.empty()) list.left_out.insert(entry.first);
-      all.insert(all.end(), partitions.begin(), partitions.end());
+      all.append_range(partitions);
     } catch (const std::runtime_error& error) {
       list.add_failure(entry.first, error.what());
     }

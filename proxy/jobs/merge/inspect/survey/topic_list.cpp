@@ -39,7 +39,7 @@ Async<> complete_list(MergeClusters& clusters, UnlistedTopics& unlisted, Selecti
   std::erase_if(findings, [&](const Finding& one) {
     return !one.subjects.empty() && std::ranges::all_of(one.subjects, is_gone);
   });
-  std::ranges::copy(unlisted.findings(), std::back_inserter(findings));
+  findings.append_range(unlisted.findings());
   if (auto unmatched = unmatched_topics(selection)) findings.push_back(std::move(*unmatched));
   if (auto unmatched = unmatched_pauses(clusters)) findings.push_back(std::move(*unmatched));
   list.findings = Findings(std::move(findings));

@@ -33,7 +33,7 @@ struct PartitionVerdict {
     std::vector<std::string> texts;
     texts.reserve(findings.size() + remedies.size());
     for (const auto& finding : findings) texts.push_back(finding.explanation());
-    texts.insert(texts.end(), remedies.begin(), remedies.end());
+    texts.append_range(remedies);
     return texts;
   }
 };

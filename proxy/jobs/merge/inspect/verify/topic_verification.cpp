@@ -1,5 +1,7 @@
 #include "proxy/jobs/merge/inspect/verify/topic_verification.hpp"
 
+#include <ranges>
+
 #include "proxy/jobs/copy/topics/topic_config.hpp"
 #include "proxy/jobs/merge/inspect/verify/remedies.hpp"
 #include "proxy/jobs/merge/inspect/verify/single_batches.hpp"
@@ -45,8 +47,8 @@ class TopicVerification {
         searches_[home].start_over();
         result = co_await compare(groups_[home], elsewhere);
       }
-      std::ranges::move(result.verdicts, std::back_inserter(all));
-      std::ranges::copy(groups_[home], std::back_inserter(partitions));
+      all.append_range(result.verdicts | std::views::as_rvalue);
+      partitions.append_range(groups_[home]);
     }
     if (resources_.purpose != Resources::Purpose::verify) co_return all;
     const auto topics = evidence_by_topic(partitions, all);
@@ -141,8 +143,7 @@ class TopicVerification {
 
 Async<Authors> authors_of(MergeClusters& clusters, const Partitions& partitions) {
   std::set ids{clusters.source_id};
-  for (const auto& partition : partitions)
-    ids.insert(partition.choice.source_ids.begin(), partition.choice.source_ids.end());
+  for (const auto& partition : partitions) ids.insert_range(partition.choice.source_ids);
   const auto route = partitions.front().route(clusters);
   co_return co_await Authors::read(route, ids);
 }
