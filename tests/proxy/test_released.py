@@ -132,7 +132,7 @@ class Commands(ReleasedCase):
         state_commands = ("state list", "state backup", "state restore")
         mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse", "release")
         switch_commands = ("switch", "switch status", "switch cancel", "switch end")
-        other_commands = ("groups move", "import config", "import offsets", "explain")
+        other_commands = ("groups move", "position set", "import config", "import offsets", "explain")
         for command in (*proxy_commands, *state_commands, *mirror_commands, *switch_commands, *other_commands):
             options = self.run_program(*command.split(), "--help").stdout
             observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
@@ -150,20 +150,23 @@ class Commands(ReleasedCase):
         direct = (f"--from {source},{source}|PLAINTEXT://{source} --source-config absent {to} {output} "
                   "--exclude a,b --instance-group g orders,payments 'a{1,3}'")
         copy = ("--start 'earliest|latest|2026-12-01|2026-12-01 08:00 +01:00' --pipelining on|off --once "
-                "--rate 65536|10MB|1.5GiB --memory 64Mi --session-timeout 10s --replication-factor 3")
+                "--rate 65536|10MB|1.5GiB --memory 64Mi --session-timeout 10s --replication-factor 3 "
+                "--linger 0|250ms")
         merge = (f"{copy} --into all|eu.{{topic}} --partitions 3 --chained auto|copy|skip --source-id eu "
-                 "--earlier-copies continue|ask|none --alter-topics created|all --batches keep|join --linger 0|250ms "
+                 "--earlier-copies continue|ask|none --alter-topics created|all --batches keep|join "
                  f"--source-registry http://{source} --destination-registry http://{destination} "
                  "--origin-header origin --translate-schemas a-key,a-value --ignore-schemas b-.*")
-        mirrored, consent = "--prefix eu. --groups a,b", "--dry-run|--yes|-y"
+        risks = "--accept shared_keys,shared_registry,ends_compaction,shared_region,partitions_changed"
+        mirrored, consent = "--prefix eu. --groups a,b|[] --accept open_copy,may_skip", "--dry-run|--yes|-y"
         mirror = (f"{copy} {mirrored} --acls --quotas --follow-log-start on|off --log-start-delay 0|1h30m "
                   "--hold-offsets on|off|5min --seeding auto|always|never --backfill auto|always|never")
-        of_mirrors = ("promote --prepare|--commit|--cancel|--no-fence", "failover", "release",
+        of_mirrors = ("promote --prepare|--commit|--cancel|--no-fence", "failover --accept source_responds",
+                      "promote --accept group_active", "release", "release --discard",
                       "reverse --recopy --save-diverged file")
         of_merges = ("groups move --groups a,b --back --accept has_offsets,members",
                      "import offsets --offsets-topic offsets --alias eu --connector c",
                      "import offsets --copier-group c --accept bad_offset,no_copies,recreated,records_deleted")
-        lines = [f"{job} {direct} {rest}" for job in (f"merge {merge}", f"mirror {mirror}")
+        lines = [f"{job} {direct} {rest}" for job in (f"merge {merge} {risks}", f"mirror {mirror}")
                  for rest in ("", "--dry-run --trial")]
         lines += [f"status {mirrored} --acls --quotas {direct}", f"verify {mirrored} {direct}"]
         lines += [f"status|verify {words}" for words in ("-c absent --mirror m", "--config absent --merge eu orders")]
@@ -172,9 +175,12 @@ class Commands(ReleasedCase):
                   for job in (f"{mirrored} {direct}", "--config absent --mirror m")]
         lines += [f"{command} {consent} --timeout 1m {job}" for command in of_merges
                   for job in (f"{merge} {direct}", "--config absent --merge eu orders")]
+        lines += [f"position set {consent} {job} orders:0@344|orders:0@earliest|orders@latest|orders@current"
+                  for job in (f"{merge} --from {source} {to} --instance-group g", "--config absent --merge eu")]
+        lines += ["decode --config absent all-orders:0@344"]
         switches = (f"--to {destination} --replicas 2 --settle 0s --timeout 1m --client-config one,two {consent} "
-                    "--accept login_untested,uncommitted|uncommitted:billing --accept open_transaction",
-                    f"--to {destination} --failover --accept-data-loss --accept access {consent}",
+                    "--accept login_untested,uncommitted|uncommitted:billing --accept open_transaction,unacknowledged",
+                    f"--to {destination} --failover --accept-data-loss --accept access,stop_consumers {consent}",
                     "status", f"cancel {consent}", f"end {consent}")
         lines += [f"switch {words} --config absent {output}" for words in switches]
         lines += [f"state backup|restore {file} {words}" for file in ("saved", "-") for words in (to, "-c absent")]

@@ -1,4 +1,4 @@
-// What the releases from 47118d9 (0.3) to ccf4a0f (0.8) stored in real clusters. CHANGELOG.md promises that it
+// What the releases from 47118d9 (0.3) to 9017bb2 (0.11) stored in real clusters. CHANGELOG.md promises that it
 // stays readable, so never change these bytes.
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -16,6 +16,7 @@
 #include "proxy/jobs/copy/records/topic_record.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/mirror/lifecycle/gaps.hpp"
+#include "proxy/jobs/mirror/lifecycle/group_journal.hpp"
 #include "proxy/jobs/mirror/lifecycle/reports.hpp"
 #include "proxy/jobs/mirror/lifecycle/safe_offsets.hpp"
 #include "proxy/jobs/mirror/lifecycle/topic_list.hpp"
@@ -246,6 +247,57 @@ constexpr std::string_view released_deselected_entry =
     R"({"version":1,"mirror":"e8e9f1ef","timestamp":1798948867057,"state":"deselected",)"
     R"("topic_id":"QaB00zskRV6ZSYWRSMcWjw"})";
 
+// What 0.11 added.
+constexpr std::string_view released_bounds = R"({"version":1,"topics":{"MOKTz0YgQLeJ3SSKZfBeWg":[[0,33]]}})";
+constexpr std::string_view released_ended_bounds_report =
+    R"({"version":1,"id":"ended","term":0,"bounds":{"term":0,"name":"bounds-fe0f8b21-58952735","chunks":1,)"
+    R"("crc32c":1486169909},"inquiry":"","final_before":0,"ended":true,"peers":null})";
+constexpr std::string_view released_bounds_report =
+    R"({"version":1,"id":"c877b3deed654522","term":0,"bounds":{"term":0,"name":"bounds-674ab698-33b662bc","chunks":1,)"
+    R"("crc32c":867590844},"inquiry":"6bd09f8581fcaf88","final_before":1,"ended":false,)"
+    R"("peers":{"b4d6da7c455f2ca2":"vm/4614","c877b3deed654522":"vm/4669"}})";
+constexpr std::string_view released_bounded_heartbeat =
+    R"({"version":1,"id":"c877b3deed654522","replica":true,"name":"vm/4669","heartbeat":36,"term":1,"step":2,)"
+    R"("standby":"S3SmHlRtsJcu54eb5DbDWA","problems":[],"mechanisms":[],"transaction_version_2":false,"activity":"",)"
+    R"("standby_problems":["cannot fetch destination metadata: 127.0.0.1:13252: cannot connect: Connection refused"],)"
+    R"("selection":"","topics":"48518bb6","lease_ms":45000,"inquiry":"9ff3d7606abc598d","report":{"term":1,)"
+    R"("name":"clients-c877b3deed654522-3f1b5888-9e8d1d3b","chunks":1,"crc32c":2660048187},"held":[],"heard":[],)"
+    R"("left":[],"revoked":[],"faults":[],"retired":false,"users":"","login_failures":{},"logins_untested":0,)"
+    R"("keeps_bounds":true})";
+// From a cluster, with values filled in for the keys that only rare events set.
+constexpr std::string_view released_gaps_state =
+    R"({"version":1,"term":1,"step":0,"deployment":"16526d611fd3ea00","first_cluster":"S3SmHlRtsJcu54eb5DbDWA",)"
+    R"("active":"S08SIEnoBnTI10MGL3-Aug","phase":"open","tables":{"term":1,"name":"tables-9b81f7fc2396f03b-20f08ead",)"
+    R"("chunks":1,"crc32c":552636077},"transaction_version":2,"former":"S3SmHlRtsJcu54eb5DbDWA",)"
+    R"("former_fenced":false,"recent":true,"obsolete":[],"attempt":{"id":"9b81f7fc2396f03b",)"
+    R"("from":"S3SmHlRtsJcu54eb5DbDWA","to":"S08SIEnoBnTI10MGL3-Aug","began_at":1799519508831,"failover":true,)"
+    R"("may_be_fenced":false,"fence":null,"tables":{"term":1,"name":"tables-9b81f7fc2396f03b-20f08ead","chunks":1,)"
+    R"("crc32c":552636077},"cancelled":"","paused":[],"earlier_fence":null,"members":null,"stops_copying":false,)"
+    R"("fenced_topics":[],"standby_transactions":null,"unmoved":[],"gaps":{"term":0,"open":true,)"
+    R"("instances":["vm/4614"],"topics":["orders"]}}})";
+constexpr std::string_view released_failed_record =
+    R"({"version":3,"state":"promoted","source_cluster_id":"S3SmHlRtsJcu54eb5DbDWA","source_topic":"orders",)"
+    R"("source_topic_id":"MOKTz0YgQLeJ3SSKZfBeWg","destination_topic_id":"8mkMM3LLSm21Jp1gL02Rsw","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.after.max.ms":"3600000"},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"-1"},"mirror":{"group":"mirrorpid-S08SIEnoBnTI10MGL3-Aug","groups":[],)"
+    R"("acls":false,"quotas":false,"name":"switch","source":["127.0.0.1:13252"],"hold_offsets":true,)"
+    R"("skips_groups":true,"hidden_groups":true,"open_copy":true},"generation":0,"began_at":1799519483516,)"
+    R"("first_ends":[3],"cutover":{"offsets":[3],"timestamp":1799519502001},"retained_from":[],"promoted_starts":[0],)"
+    R"("unrestored":{},"upstream_ends":[2],"existed_before":true,"missed_tombstones":true,"failed_for":["may_skip"],)"
+    R"("reversed":true})";
+constexpr std::string_view released_throttled_report =
+    R"({"version":1,"topic_id":"8mkMM3LLSm21Jp1gL02Rsw","timestamp":1799519491464,"source_end":3,)"
+    R"("reached_timestamp":1799519491464,"problem":"diverged","stuck":true,"stopped":true,"remedy":"Copy it again",)"
+    R"("throttled":true})";
+constexpr std::string_view released_excluded_entry =
+    R"({"version":1,"mirror":"730a4121","timestamp":1799519503699,"state":"deselected",)"
+    R"("topic_id":"8mkMM3LLSm21Jp1gL02Rsw","excluded":true})";
+constexpr std::string_view released_unacknowledged_report =
+    R"({"version":1,"members":[],"producers":[],"complete":true,"apis":[],"uses":[],"unacknowledged":[["writer",0,)"
+    R"("orders"]],"marker_readers":["reader"],"sessions_ms":[],"poll_timeouts_ms":[],"request_size_max":0,)"
+    R"("connected_producers":[],"writers":[]})";
+
 mapping::TopicId released_id(std::string_view text) {
   return mapping::TopicId::parse(text).value_or(mapping::TopicId());
 }
@@ -443,9 +495,9 @@ TEST_CASE("the numbers in a client report of 0.5 keep their meanings") {
   CHECK(uses.contains({"", ClientUse::Kind::write_transactional_id, "librdkafka-transform"}));
 }
 
-TEST_CASE("a progress report of 0.3 to 0.8 keeps its values when it is written again") {
+TEST_CASE("a progress report of 0.3 to 0.11 keeps its values when it is written again") {
   const auto released = GENERATE(released_report, released_held_report, released_stuck_report,
-                                 released_transaction_report, released_awaiting_report);
+                                 released_transaction_report, released_awaiting_report, released_throttled_report);
   const auto copy = released_id(boost::json::parse(released).at("topic_id").as_string());
   kafka::Metadata destination;
   destination.topics["orders"] = {.id = copy, .leaders = {{}}};
@@ -530,6 +582,37 @@ TEST_CASE("a group that 0.8 has marked as moved is not rewound in its promoted t
   auto record = parse_topic_record(released_topic_record).value();
   record.destination_topic_id = released_id("7kBV2aqwQMO7ea9VPlylBw");
   CHECK(safe_offset(values, "app-case-001", record, 0) == INT64_MAX);
+}
+
+TEST_CASE("a switch's journal of 0.11 keeps its values when it is written again") {
+  check_rewritten(released_gaps_state, switching::parse_switch_state);
+  check_rewritten(released_bounds_report, switching::parse_bounds_report);
+  check_rewritten(released_ended_bounds_report, switching::parse_bounds_report);
+  check_rewritten(released_unacknowledged_report, switching::parse_client_report);
+  CHECK(switching::parse_bounds(released_bounds) == OffsetBounds{{{"MOKTz0YgQLeJ3SSKZfBeWg", {{0, 33}}}}});
+}
+
+TEST_CASE("a heartbeat has every key that an instance of 0.11 requires") {
+  const auto written = switching::serialize(switching::parse_member(released_bounded_heartbeat).value());
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released_bounded_heartbeat)));
+  CHECK(boost::json::parse(written).at("problems").is_array());
+}
+
+TEST_CASE("a topic record and a list entry of 0.11 keep their values when they are written again") {
+  check_rewritten(released_failed_record, parse_topic_record);
+  const ReportValues values{{"/topics/S3SmHlRtsJcu54eb5DbDWA//orders", std::string(released_excluded_entry)}};
+  const auto entry = parse_list_entries(values, list_key_prefix("S3SmHlRtsJcu54eb5DbDWA", "")).at("orders");
+  CHECK(keeps_values(boost::json::parse(serialize(entry)), boost::json::parse(released_excluded_entry)));
+}
+
+TEST_CASE("the synced group offsets of 0.11 are found under their keys, and read whole") {
+  const JournalValues values{{"orders:0:billing", "2 -1 1799519494102"},
+                             {"/left/orders:0:billing", "3 2 1799519495000"}};  // only the first is from a cluster
+  const auto entries = find_entries(values, "billing", {"orders", 0});
+  CHECK(entries.synced.value().offset == 2);
+  CHECK(entries.synced.value().timestamp == 1799519494102);
+  CHECK(entries.left.value().offset == 3);
+  CHECK(entries.left.value().previous == 2);
 }
 
 }  // namespace proxy::released_formats_test

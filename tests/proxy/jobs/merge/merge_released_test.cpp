@@ -1,4 +1,4 @@
-// What the merges from 783954a (version 0.5) to c0fc880 (0.10) stored in real clusters. CHANGELOG.md promises that it
+// What the merges from 783954a (version 0.5) to 9017bb2 (0.11) stored in real clusters. CHANGELOG.md promises that it
 // stays readable, so never change these bytes. tests/proxy/jobs/released_formats_test.cpp has the other formats.
 #include <boost/json/parse.hpp>
 
@@ -256,6 +256,27 @@ TEST_CASE("a group's stamp of 0.9 is read whole, and names its two topics") {
   CHECK(stamp.offset == 10);
   // An instance of the last release must not take this release's stamp for the group's own commit.
   CHECK(proxy::following::commit_of(stamp).metadata.starts_with(released_stamp));
+}
+
+TEST_CASE("a topic's claim and a group's announcement of 0.11 are found under their keys, and read whole") {
+  Merging pair;
+  const TopicPartition stored{"__mirrorpid_merges", 0};
+  pair.b.create_topic(stored.topic, 1, 1, {{"cleanup.policy", "compact"}});
+  const std::string group = "mirrorpid-merge-S08SIEnoBnTI10MGL3-Aug-all";
+  const std::vector<codec::Record> records{
+      {pair.clock.timestamp(), "/groups/eu/" + group, R"({"version":1,"into":"all"})"},
+      {pair.clock.timestamp(), ":/all/QU2Yq19sRByCru3NpewOZA/keys/4194254314-1677666803402",
+       R"({"version":1,"source_id":"eu","topic":"users"})"}};
+  REQUIRE(pair.b.produce("User:admin", stored, records));
+  Clients clients(pair, pair.forth);
+  proxy::PositionStore store(clients.destination);
+  pair.clock.run(store.refresh());
+
+  const auto id = mapping::TopicId::parse("QU2Yq19sRByCru3NpewOZA").value();
+  const auto claim = store.topic_claim("all", id, proxy::Exclusive::keys).value();
+  CHECK(claim.source_id == "eu");
+  CHECK(claim.topic == "users");
+  CHECK(store.groups_of("eu").at(group) == "all");
 }
 
 }  // namespace standby
