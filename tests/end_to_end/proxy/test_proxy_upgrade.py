@@ -36,10 +36,10 @@ class Upgrade(unittest.TestCase):
         source = Source("eu", kafka.random_cluster_id(), extra={"transactions": "committed"})
         extra = {"state": {"partitions": 1}, "admin": {"listen": f"127.0.0.1:{ports.free_ports()}"}}
         with mock.patch.dict(os.environ, MIRRORPID=str(released.program())):
-            old = self.enterContext(Mirrorpid([source], hub.bootstrap, extra))
+            old = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, cluster_id=hub.cluster_id))
         self.copy_transaction(old, 0)
         self.assertEqual((0, []), self.check(old))
-        new = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, args=["--join"]))
+        new = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, args=["--join"], cluster_id=hub.cluster_id))
         wait_for_log(new, " serving ")
         old.stop()
         self.copy_transaction(new, 1)
