@@ -11,7 +11,8 @@ from tests.support.process import wait_until
 class Upgrade(TopicListCase):
     def test_its_list_continues_beside_a_new_instance(self):
         name, old = "listed", released.program()
-        options = ["--group", f"mirrorpid-{name}", "--groups", name]
+        # With a limit, the group overtakes the topic that is created again.
+        options = ["--group", f"mirrorpid-{name}", "--groups", name, "--hold-offsets", "20m"]
         for topic in (f"{name}-in", f"{name}-out", f"{name}-spare"):
             self.create(topic)
 
