@@ -137,12 +137,12 @@ Async<> AccessSync::sync_acls() {
   PlanWriter writer(destination, clusters_.records, *ledger_, topics);
   bool is_refused = false;
   const auto plan = co_await writer.apply([&](const AclSupport& support) {
-    auto plan = plan_acls(ledger, existing.value_or(Acls()), topics, AccessStage::copy, now, support);
-    for (const auto& name : deleted) plan.after.topics.erase(name);
+    auto attempt = plan_acls(ledger, existing.value_or(Acls()), topics, AccessStage::copy, now, support);
+    for (const auto& name : deleted) attempt.after.topics.erase(name);
     // The ACLs that an attempt before a refusal has created must stay claimed.
-    ledger.claims = plan.before.claims;
+    ledger.claims = attempt.before.claims;
     is_refused = !support.refused.empty();
-    return plan;
+    return attempt;
   });
   synced_copies_.clear();
   for (const auto& entry : input.topics) synced_copies_.insert(entry.second.id);
