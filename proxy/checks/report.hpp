@@ -20,7 +20,6 @@ inline constexpr FindingType journal_damaged{"journal_damaged"};
 inline constexpr FindingType wrong_cluster{"wrong_cluster"};
 inline constexpr FindingType cluster_id_missing{"cluster_id_missing"};
 inline constexpr FindingType no_topic_ids{"no_topic_ids"};
-inline constexpr FindingType transactions_refused{"transactions_refused", "source {}: "};
 inline constexpr FindingType same_cluster{"same_cluster"};
 inline constexpr FindingType foreign_group{"foreign_group"};
 inline constexpr FindingType unmatched{"unmatched"};

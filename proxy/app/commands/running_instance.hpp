@@ -3,7 +3,6 @@
 
 #include "config/config.hpp"
 #include "proxy/base/result.hpp"
-#include "proxy/checks/report.hpp"
 #include "proxy/kafka/clusters/auth/http.hpp"
 
 // Questions to the instance that serves a file on this machine.
@@ -13,9 +12,5 @@ namespace proxy {
 config::HostPort own_address(const config::HostPort& listen);
 
 Result<auth::HttpResponse> ask_admin(const config::Admin& admin, const char* path);
-
-// For a deployment that `has_served`: reports the listeners whose transactional batches an upgrade would refuse, or
-// that this cannot be told.
-void check_running_listeners(const config::Config& config, bool has_served, preflight::Report& report);
 
 }  // namespace proxy

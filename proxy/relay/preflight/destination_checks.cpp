@@ -44,7 +44,6 @@ Async<> check_state_topic(kafka::Client& destination, const config::StateTopic& 
                 {Permission::create, Permission::read, Permission::write, Permission::describe_configs}},
                topic_resource(topic), permissions);
   acls.report(destination, report);
-  report.has_state_topic = permissions.exists;
   if (creation == StateCreation::checked && location.obstacle == Obstacle::none && !permissions.exists) {
     report.missing_state_topic = topic;
     co_await check_creation(destination, topic, state, advice, report);

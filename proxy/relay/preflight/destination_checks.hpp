@@ -6,7 +6,6 @@ namespace proxy::preflight {
 
 struct ProxyReport : Report {
   std::set<std::int32_t> unusable_brokers;
-  bool has_state_topic = false;
   std::string missing_state_topic = {};  // that the first start would create
 };
 

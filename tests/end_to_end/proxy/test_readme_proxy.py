@@ -80,8 +80,6 @@ class ReadmeProxy(unittest.TestCase):
             expected += records_in(unstamped) + [(stamped.max_timestamp, *one[1:]) for one in records_in([stamped])]
         self.assertEqual(expected, records_in(read_batches(HUB, "all")[0]))
 
-        self.assertIn("[transactions_refused] source eu, us", self.shell.run(self.check[0])[2])
-
         # The log's remedy: the tool now leaves out aborted batches, and its listener says so.
         self.shell.expect("until grep -q '`transactions: committed`' proxy.log; do sleep 0.1; done")
         self.shell.write({"proxy.yaml": self.file.replace("    listen:", "    transactions: committed\n    listen:")})

@@ -7,7 +7,6 @@
 #include "proxy/app/commands/direction.hpp"
 #include "proxy/app/commands/interruption.hpp"
 #include "proxy/app/commands/preflight.hpp"
-#include "proxy/app/commands/running_instance.hpp"
 #include "proxy/app/commands/switch.hpp"
 #include "proxy/app/commands/trial.hpp"
 #include "proxy/jobs/merge/inspect/check/group_checks.hpp"
@@ -255,7 +254,6 @@ CheckReport check_clusters(const config::Config& config, CheckDepth depth) {
     auto report = connect_proxy(config, all.nodes);
     if (!report.missing_state_topic.empty())
       all.plan.push_back({TopicChange::Kind::create, report.missing_state_topic});
-    check_running_listeners(config, report.has_state_topic && !config.switching, report);
     all.add(report);
     if (!report.has(Severity::failure)) all.add(connect_listeners(config));
   }
