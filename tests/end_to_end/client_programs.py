@@ -14,9 +14,19 @@ import subprocess
 import sys
 import unittest
 
+from scripts.package import sbom
 from tests.end_to_end import jvm, kafka_jars
 from tests.support import mirrorpid
 from tests.support.process import temporary_directory
+
+# Of the packages from PyPI and npm. Those of the Go modules are in clients/go/go.mod.
+VERSIONS = {
+    "confluent-kafka": "2.17.0",
+    "kafka-python": "3.0.13",
+    "aiokafka": "0.15.0",
+    "kafkajs": "2.2.4",
+    "@platformatic/kafka": "2.20.0",
+}
 
 _SOURCES = pathlib.Path(__file__).with_name("clients")
 _INSTALL_TIMEOUT = 600  # seconds
@@ -144,43 +154,52 @@ def build_go(module):
     return _once(f"go-{digest}", lambda d: [[*build, "-o", d, "./..."]])
 
 
+def go_program(folder):
+    """The command that starts a program of clients/go."""
+    return [str(build_go(_SOURCES / "go") / folder)]
+
+
 class Go(Client):
-    def __init__(self, folder, *args, **options):
-        super().__init__(*args, **options)
+    def __init__(self, folder, name, module):
+        modules = re.findall(r"(?m)^\t(\S+) v(\S+)", (_SOURCES / "go" / "go.mod").read_text())
+        super().__init__(name, dict(modules)[module])
         self._folder = folder
 
     def program(self):
-        return [str(build_go(_SOURCES / "go") / self._folder)]
+        return go_program(self._folder)
 
 
 class KafkaGo(Go):
     has_transactions = False
 
 
+def python_with(package):
+    """The interpreter of an environment that has the package."""
+
+    def steps(directory):
+        yield [sys.executable, "-m", "venv", directory]
+        yield [directory / "bin" / "pip", "install", "--quiet", f"{package}=={VERSIONS[package]}"]
+
+    version = f"{sys.version_info.major}.{sys.version_info.minor}"
+    return str(_once(f"python{version}-{package}-{VERSIONS[package]}", steps) / "bin" / "python")
+
+
 class Python(Client):
-    def __init__(self, script, package, *args, **options):
-        super().__init__(*args, **options)
+    def __init__(self, script, package, **options):
+        super().__init__(package, VERSIONS[package], **options)
         self._script = script
-        self._package = package
 
     def program(self):
-        def steps(directory):
-            yield [sys.executable, "-m", "venv", directory]
-            yield [directory / "bin" / "pip", "install", "--quiet", f"{self._package}=={self.version}"]
-
-        version = f"{sys.version_info.major}.{sys.version_info.minor}"
-        directory = _once(f"python{version}-{self._package}-{self.version}", steps)
-        return [str(directory / "bin" / "python"), str(_SOURCES / self._script)]
+        return [python_with(self.name), str(_SOURCES / self._script)]
 
 
 class JavaScript(Client):
-    def __init__(self, script, *args, node=18, **options):
-        super().__init__(*args, **options)
+    def __init__(self, script, package):
+        super().__init__(package, VERSIONS[package])
         self._script = script
-        self._node = node
 
     def program(self):
-        _require(["node", "--version"], (self._node, 0))
+        _require(["node", "--version"], (26, 0))
         package = f"{self.name}@{self.version}"
         install = ["npm", "install", "--no-fund", "--no-audit", "--loglevel=error"]
         directory = _once(f"npm-{self.key}", lambda d: [[*install, "--prefix", d, package]])
@@ -195,29 +214,21 @@ class Platformatic(JavaScript):
     fences_the_second = True
 
 
-def _installed_librdkafka():
-    try:
-        done = subprocess.run(["pkg-config", "--modversion", "rdkafka"], capture_output=True, check=True)
-        return done.stdout.decode().strip()
-    except (OSError, subprocess.CalledProcessError):
-        return "installed"
-
-
 def all_clients():
     return [
         Java("Java", "4.4.0", is_short=True),
         Java("Java", "4.4.0", group_protocol="consumer"),
         Java("Java", "3.9.2", is_short=True),
-        Librdkafka("librdkafka", _installed_librdkafka(), is_short=True),
-        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.2"),
-        Python("confluent_job.py", "confluent-kafka", "confluent-kafka", "2.16.2", group_protocol="consumer"),
-        Go("franz", "franz-go", "1.22.6"),
-        Go("sarama", "Sarama", "1.61.1"),
-        KafkaGo("kafkago", "segmentio/kafka-go", "0.4.51"),
-        Python("kafka_python_job.py", "kafka-python", "kafka-python", "3.0.13"),
-        Python("aiokafka_job.py", "aiokafka", "aiokafka", "0.15.0"),
-        JavaScript("kafkajs_job.mjs", "kafkajs", "2.2.4"),
-        Platformatic("platformatic_job.mjs", "@platformatic/kafka", "1.35.0", node=20),
+        Librdkafka("librdkafka", sbom.pinned_librdkafka()["versionInfo"], is_short=True),
+        Python("confluent_job.py", "confluent-kafka"),
+        Python("confluent_job.py", "confluent-kafka", group_protocol="consumer"),
+        Go("franz", "franz-go", "github.com/twmb/franz-go"),
+        Go("sarama", "Sarama", "github.com/IBM/sarama"),
+        KafkaGo("kafkago", "segmentio/kafka-go", "github.com/segmentio/kafka-go"),
+        Python("kafka_python_job.py", "kafka-python"),
+        Python("aiokafka_job.py", "aiokafka"),
+        JavaScript("kafkajs_job.mjs", "kafkajs"),
+        Platformatic("platformatic_job.mjs", "@platformatic/kafka"),
     ]
 
 
