@@ -83,7 +83,8 @@ function(build_librdkafka prefix)
   if(NOT jobs)
     cmake_host_system_information(RESULT jobs QUERY NUMBER_OF_LOGICAL_CORES)
   endif()
-  run_librdkafka_step(-S ${source} -B ${work}/build -G ${generator} ${librdkafka_options})
+  run_librdkafka_step(-S ${source} -B ${work}/build -G ${generator} ${librdkafka_options}
+                      -DCMAKE_PROJECT_INCLUDE=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/librdkafka/precompile.cmake)
   run_librdkafka_step(--build ${work}/build --target rdkafka --parallel ${jobs})
 
   # The rename keeps an interrupted build out of the cache.
