@@ -113,6 +113,8 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   set("allow.auto.create.topics", "false");
   for (const auto& [name, value] : cluster.client)
     if (!auth::is_translated_property(name) && !auth::is_registry_property(name)) set(name, value);
+  // A client that bootstraps again reconnects without a backoff. Ours need not: they keep their bootstrap servers.
+  set("metadata.recovery.strategy", "none");
   // Java accepts a backoff above its maximum, which librdkafka rejects.
   if (const auto backoff = number_in(conf, "reconnect.backoff.ms");
       backoff > number_in(conf, "reconnect.backoff.max.ms"))

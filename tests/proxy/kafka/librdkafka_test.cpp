@@ -1,6 +1,7 @@
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
 
+#include <array>
 #include <boost/json/parse.hpp>
 #include <optional>
 
@@ -46,6 +47,18 @@ TEST_CASE("an idempotent producer sleeps while it has as many records in flight 
   wakeups.reset();
   while (!wakeups.has_value()) rd_kafka_poll(producer->get(), 100);
   CHECK(*wakeups < 1000);
+}
+
+// It would reconnect 20 times a second to a load balancer that closes each connection.
+TEST_CASE("no client bootstraps again, not even with the default of a Java client's file") {
+  config::Cluster cluster{.bootstrap_servers = {{"127.0.0.1", 1}}};
+  if (GENERATE(false, true)) cluster.client.emplace_back("metadata.recovery.strategy", "rebootstrap");
+  const auto conf = proxy::make_conf(cluster);
+  REQUIRE(conf.has_value());
+  std::array<char, 32> strategy{};
+  auto size = strategy.size();
+  REQUIRE(rd_kafka_conf_get(conf->get(), "metadata.recovery.strategy", strategy.data(), &size) == RD_KAFKA_CONF_OK);
+  CHECK(std::string(strategy.data()) == "none");
 }
 
 // The switch has no default, so the compiler asks for a line here when the table gets a code.
