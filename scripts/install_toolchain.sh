@@ -1,6 +1,6 @@
 #!/bin/bash
 # Gives a bare Debian, such as a container, GCC 16, CMake 4.4 and Python 3.15 from conda-forge. It needs root and
-# micromamba, and links the programs into /usr/local/bin. With `test`, it also adds Java 25 and Node.js 26:
+# micromamba, and links the programs into /usr/local/bin. With `test`, it also adds Java 25, Maven 3.10 and Node.js 26:
 #   scripts/install_toolchain.sh [test]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -29,6 +29,17 @@ create() {  # FOLDER PACKAGE...
 scripts/install.sh build
 create tools "${packages[@]}"
 for program in "${programs[@]}"; do ln -sf "$prefix/tools/bin/$program" /usr/local/bin/; done
+
+# conda-forge has only Maven 3.9, so this is Apache's own archive.
+if [ $# = 1 ]; then
+  maven=3.10.3
+  /usr/lib/apt/apt-helper download-file \
+    "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$maven/apache-maven-$maven-bin.tar.gz" \
+    "$prefix/maven.tar.gz" SHA256:b1700e1b386c37af31b844749c33b478b7074646af6bd7f399eede47538176a1
+  tar -C "$prefix" -xf "$prefix/maven.tar.gz"
+  rm "$prefix/maven.tar.gz"
+  ln -sf "$prefix/apache-maven-$maven/bin/mvn" /usr/local/bin/
+fi
 
 # The compiler has a folder of its own, because it must find Debian's libraries and not those of the other programs.
 create gcc "gxx_impl_$platform=16"
