@@ -8,6 +8,8 @@ failed as one test or none, it names no result for a test in a module that died,
 """
 
 import argparse
+import json
+import math
 import os
 import re
 import resource
@@ -215,9 +217,31 @@ def modules_under(top, folders, excepted):
     return [",".join(modules) for modules in groups.values()]
 
 
-def run_all(top, modules, jobs, results):
+def read_durations(path: Path | None) -> dict[str, float]:
+    """Seconds by module. They only decide the order, so a missing or damaged file counts as empty."""
+    try:
+        return {module: float(seconds) for module, seconds in json.loads(path.read_text()).items()} if path else {}
+    except (OSError, ValueError, TypeError, AttributeError):
+        return {}
+
+
+def write_durations(path: Path, durations: dict[str, float]) -> None:
+    """Replaces the file at once, because the runs of other clones can share it."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    unfinished = path.with_suffix(f".{os.getpid()}")
+    unfinished.write_text(json.dumps(read_durations(path) | durations, indent=1, sort_keys=True))
+    unfinished.replace(path)
+
+
+def longest_first(modules: list[str], durations: dict[str, float]) -> list[str]:
+    """A long module that starts last leaves the machine idle. An unknown one may be long, above all a group."""
+    return sorted(modules, key=lambda module: (-durations.get(module, math.inf), -module.count(",")))
+
+
+def run_all(top, modules, jobs, results, durations_file):
     cases = {module: [failed_case(module, "not begun when the run was stopped")] for module in modules}
     failed = []
+    durations = {}
     cpu_seconds = [0.0]  # of all modules that have ended, after each one
 
     def ended(run):
@@ -227,17 +251,21 @@ def run_all(top, modules, jobs, results):
         cases[run.module] = run.cases()
         if run.process.returncode:
             failed.append(run.module)
+        else:
+            durations[run.module] = round(time.monotonic() - run.began, 1)
 
     status = 0
     try:
         with tempfile.TemporaryDirectory() as folder:
-            run_modules(top, modules, jobs, folder, ended)
+            run_modules(top, longest_first(modules, read_durations(durations_file)), jobs, folder, ended)
     except KeyboardInterrupt:
         status = 130
     suite = ElementTree.Element("testsuite")
     for module in modules:
         suite.extend(cases[module])
     ElementTree.ElementTree(suite).write(results, encoding="utf-8", xml_declaration=True)
+    if durations_file:
+        write_durations(durations_file, durations)
     return status or (1 if failed else 0)
 
 
@@ -245,6 +273,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("--results", required=True, help="file for the results, in JUnit's format")
     parser.add_argument("--jobs", type=int, default=1, help="modules at a time")
+    parser.add_argument("--durations", type=Path, metavar="FILE",
+                        help="keeps each module's duration, so that the next run starts the longest first")
     parser.add_argument("--top", type=Path, default=Path(__file__).resolve().parent.parent, help="where imports start")
     parser.add_argument("--except", dest="excepted", action="append", default=[], metavar="FILE",
                         help="a module to leave out; may be repeated")
@@ -257,7 +287,7 @@ def main():
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     modules = modules_under(args.top, args.folders, {args.top / name for name in args.excepted})
-    return run_all(args.top, modules, max(args.jobs, 1), args.results)
+    return run_all(args.top, modules, max(args.jobs, 1), args.results, args.durations)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """The last line of ./test.sh says what happened: no failure is lost, and what did not run has not passed."""
 
+import json
 import os
 import signal
 import subprocess
@@ -262,6 +263,24 @@ class PythonTests(unittest.TestCase):
                        "suite")
             names = [case.get("name") for case in ElementTree.parse(results).getroot()]
         self.assertEqual(names, ["suite.test_two.T.test_a"])
+
+    def test_unknown_modules_start_first_and_then_those_that_took_longest(self):
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "suite").mkdir()
+            for name, statement in (("a", "pass"), ("b", "pass"), ("c", "pass"), ("d", "self.fail()")):
+                Path(folder, f"suite/test_{name}.py").write_text(
+                    f"import unittest\nclass T(unittest.TestCase):\n    def test(self): {statement}\n")
+            durations = Path(folder, "durations.json")
+            known = {"suite.test_a": 1000, "suite.test_b": 3000, "suite.test_d": 2000, "other": 5}
+            for text, order in (("[damaged", "abcd"), (json.dumps(known), "cbda")):
+                durations.write_text(text)
+                options = ["--top", folder, "--results", f"{folder}/results.xml", "--durations", durations]
+                lines = run_script("run_python_tests.py", *options, "suite").stdout.splitlines()
+                self.assertEqual("".join(line.split()[1][-1] for line in lines if line.startswith("=== ")), order)
+            kept = json.loads(durations.read_text())
+        self.assertEqual(set(kept), {*known, "suite.test_c"})
+        # A module that fails may have ended early.
+        self.assertEqual({name for name in known if kept[name] == known[name]}, {"suite.test_d", "other"})
 
     def test_a_folder_without_tests_is_an_error(self):
         with tempfile.TemporaryDirectory() as folder:
