@@ -45,7 +45,7 @@ class AllowedSkips(unittest.TestCase):
         self.assertEqual((run.returncode, run.stdout.splitlines()[-1]), (status, last_line), run.stdout + run.stderr)
 
     def test_listed_skips_pass(self):
-        wrapped = ctest_skip("codec: checksums", "this machine has no CRC-32C instruction, so the\n  hardware path")
+        wrapped = ctest_skip("codec:checksums", "this machine has no CRC-32C instruction, so the\n  hardware path")
         self.assert_ends(run_ci(LISTED, wrapped), 0, "2 passed, 0 failed, 2 skipped")
 
     def test_an_unlisted_skip_fails_in_any_place(self):
