@@ -1,7 +1,7 @@
 """Java programs as tests run them: they live for seconds and share two cores, so they must start quickly.
 
-Most of a broker's start is reading classes. The JVM can keep them in a file between processes (JEP 350): a node is ready
-in half the time. The file lies beside the jars; a broker that ends in peace makes it, once for each Kafka and each JVM."""
+Most of a broker's start is loading and linking classes. The JVM can keep the result in a file between processes (the AOT
+cache of JEP 483). The file lies beside the jars. A broker writes it at a clean shutdown, once for each Kafka and JVM."""
 
 import functools
 import hashlib
@@ -19,7 +19,7 @@ _TIMEOUT = 300  # seconds
 def class_file(version):
     jars = kafka_jars.get(version)
     program = pathlib.Path(shutil.which(kafka_jars.java())).resolve()
-    return jars / f"classes-{int(program.stat().st_mtime)}.jsa"
+    return jars / f"classes-{int(program.stat().st_mtime)}.aot"
 
 
 @functools.cache
@@ -33,7 +33,7 @@ def command(version, *flags, classes=None, patches=None):
     The classes in the directory `patches` replace Kafka's own."""
     # The same order each time: the JVM takes the shared classes for this very class path, or one that goes on after it.
     path = sorted(map(str, kafka_jars.get(version).glob("*.jar"))) + ([str(classes)] if classes else [])
-    shared = [f"-XX:SharedArchiveFile={class_file(version)}"] if class_file(version).exists() else []
+    shared = [f"-XX:AOTCache={class_file(version)}"] if class_file(version).exists() else []
     if patches:
         path, shared = [str(patches), *path], []
     return [kafka_jars.java(), *flags, *_FLAGS, _temporary_files(), *shared, "-cp", ":".join(path)]

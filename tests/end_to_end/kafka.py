@@ -9,7 +9,6 @@ Several start at once: `start_all([a, b])`. A machine that is busy takes minutes
 every deadline here is minutes.
 """
 
-import base64
 import contextlib
 import os
 import re
@@ -17,7 +16,7 @@ import shutil
 import signal
 import subprocess
 
-from tests.end_to_end import jvm, kafka_jars
+from tests.end_to_end import jvm, kafka_jars, log_directories
 from tests.support import kafka_batch, kafka_wire, ports
 from tests.support.process import Process, temporary_directory, wait_until
 
@@ -47,7 +46,7 @@ _REQUEST_HEADER = re.compile(
 
 
 def random_cluster_id():
-    return base64.urlsafe_b64encode(b"K" + os.urandom(15)).decode().rstrip("=")
+    return log_directories.random_id()
 
 
 def _is_number(text):
@@ -249,18 +248,13 @@ class Cluster:
         self._properties_path(node).write_text(properties)
 
     def _spawn(self, node, with_format):
+        if with_format:
+            log_directories.format_node(self.version, self._properties_path(node), self.cluster_id, self.format_arguments)
         logging = [f"-Dlog4j.configuration=file:{self.directory}/log4j.properties"]
         logging += [f"-Dlog4j2.configurationFile={self.directory}/log4j2.properties"]
         options = ["-Xms96m", "-Xmx384m", *logging]
         server = jvm.command(self.version, *options, *self.jvm_flags, classes=self.classes, patches=self.patches)
         server += ["kafka.Kafka", str(self._properties_path(node))]
-        if with_format:
-            tool = [*jvm.command(self.version, *options), "kafka.tools.StorageTool", "format", "-t", self.cluster_id]
-            tool += ["-c", str(self._properties_path(node)), *self.format_arguments]
-            # Both in one child, so that all nodes format at the same time and the pid is the broker's in the end.
-            # setpriv ends the tool with the shell, or it would create files after an interrupted run's cleanup.
-            shell = 'n=$1; shift; setpriv --pdeathsig KILL "${@:1:n}" && exec "${@:n+1}"'
-            server = ["bash", "-c", shell, "bash", str(len(tool)), *tool, *server]
         return Process(server, self._log_path(node))
 
     def _properties(self, node):
@@ -433,12 +427,13 @@ def _keep_classes(version):
         if file.exists():
             return
         unfinished = file.with_name("classes.unfinished")
-        for outdated in file.parent.glob("classes-*.jsa"):
+        for outdated in file.parent.glob("classes-*.aot"):
             outdated.unlink()
-        cluster = Cluster(version, jvm_flags=[f"-XX:ArchiveClassesAtExit={unfinished}"])
+        cluster = Cluster(version, jvm_flags=[f"-XX:AOTCacheOutput={unfinished}"])
         with contextlib.closing(cluster):
             cluster.launch()
             cluster.wait_ready()
+            cluster.create_topic("training")  # as nearly every test does
             cluster.stop(1)
         unfinished.replace(file)
 
