@@ -13,6 +13,8 @@ from tests.end_to_end import kafka_jars
 from tests.support.process import temporary_directory
 
 _FLAGS = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Djava.awt.headless=true"]
+# Java 25 can confuse the call adapters in its cache, and then prints warnings among a program's output.
+_FLAGS += ["-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTAdapterCaching"]
 _TIMEOUT = 300  # seconds
 
 
