@@ -1,4 +1,5 @@
-"""The broker versions that tests run on: one in every run, the others in the long one (MIRRORPID_LONG=1)."""
+"""How much the tests do. They run on one broker version, and in the long form (MIRRORPID_LONG=1) on the others too.
+MIRRORPID_FULL=1 also raises the counts of the long form to those of the nightly run."""
 
 import os
 import unittest
@@ -6,6 +7,11 @@ import unittest
 IS_LONG = bool(os.environ.get("MIRRORPID_LONG"))
 OLDEST = "3.0.2"  # that is supported
 VERSIONS = ("4.4.0", "3.9.2", "4.0.2", "3.7.2") if IS_LONG else ("4.4.0",)
+
+
+def extent(variable: str, usual: int, full: int) -> int:
+    """A count or a duration for the long form, unless the environment variable gives another."""
+    return int(os.environ.get(variable) or (full if os.environ.get("MIRRORPID_FULL") else usual))
 
 
 def long_only(test):

@@ -6,15 +6,17 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import healthy_workloads, kafka
+from tests.end_to_end import kafka
 from tests.end_to_end.healthy_workloads import LASTING_TOPICS, NIGHTLY_RECORDS, REPARTITION, SHARED, Workloads
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.merge.merging import TIMEOUT
 from tests.end_to_end.mirror.tiered_cluster import TieredCluster
 from tests.end_to_end.switch.applications import committed_records
+from tests.end_to_end.versions import extent
 from tests.support import mirrorpid
 
 VERSION = "4.4.0"
+SECONDS = extent("MIRRORPID_HEALTHY_SECONDS", 130, full=600)
 PAUSE = 1  # seconds before each call, to limit the CPU load
 
 
@@ -81,9 +83,9 @@ class Healthy(unittest.TestCase):
 
             def is_over():
                 running.check()
-                return time.monotonic() - self.began > healthy_workloads.SECONDS and running.have_all_happened()
+                return time.monotonic() - self.began > SECONDS and running.have_all_happened()
 
-            self.inspect_until(is_over, healthy_workloads.SECONDS + TIMEOUT, "every workload")
+            self.inspect_until(is_over, SECONDS + TIMEOUT, "every workload")
 
         for topic in LASTING_TOPICS:
             self.inspect_until(lambda topic=topic: self.has_arrived(topic), TIMEOUT, f"each record of {topic}, once")

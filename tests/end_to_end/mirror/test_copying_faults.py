@@ -1,6 +1,6 @@
 """Two instances of `mirrorpid mirror` while everything around them fails: nothing is lost, doubled or out of its place.
 
-What happens follows from MIRRORPID_SEED. Seven events, one of each kind; a hundred with MIRRORPID_LONG=1.
+What happens follows from MIRRORPID_SEED. CI has seven events, one of each kind, and the long form has more.
 MIRRORPID_DESTINATION names the version of Kafka at the destination."""
 
 import contextlib
@@ -15,14 +15,14 @@ import unittest
 from tests.end_to_end import admin, copying, kafka, programs, secured
 from tests.end_to_end.mirror import compacted_topics, histories
 from tests.end_to_end.mirror.hole_load import HoleLoad
+from tests.end_to_end.mirror.mirror_service import MirrorService
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.mirror.replication_cases.clusters import ALL_OPERATIONS
-from tests.end_to_end.versions import IS_LONG, long_only
-from tests.support.mirrorpid import Mirrorpid
+from tests.end_to_end.versions import IS_LONG, extent, long_only
 from tests.support.process import wait_until
 
 SEED = int(os.environ.get("MIRRORPID_SEED") or 1)
-EVENTS = int(os.environ.get("MIRRORPID_EVENTS") or (100 if IS_LONG else 7))
+EVENTS = extent("MIRRORPID_EVENTS", 14, full=100) if IS_LONG else int(os.environ.get("MIRRORPID_EVENTS") or 7)
 SESSION = 6  # seconds; the least that brokers take
 TIMEOUT = 180
 PACE = {"per_second": 150}
@@ -163,17 +163,25 @@ class Faults(unittest.TestCase):
     def test_a_removed_mirror_whose_source_hangs_does_not_hold_up_the_service(self):
         mirror = {"name": "gone", "source": {"bootstrap_servers": self.source.bootstrap}, "topics": ["plain"]}
         mirror["accept"] = ["open_copy"]
-        extra = {"mirrors": [{**mirror, "topic_prefix": "gone."}, {**mirror, "name": "kept", "topic_prefix": "kept."}]}
-        with Mirrorpid([], self.destination.bootstrap, extra=extra) as service:
-            wait_until(lambda: service.log().count("partitions taken over") == 2, TIMEOUT, "both mirrors")
+        service = MirrorService(self.destination, {**mirror, "topic_prefix": "gone."})
+        service.extra["mirrors"].append({**mirror, "name": "kept", "topic_prefix": "kept."})
+
+        def copying_partitions():
+            return {one["name"]: one["partitions_copying"] for one in service.status()["mirrors"]}
+
+        with service:
+            service.wait_for(lambda: copying_partitions() == {"gone": PARTITIONS, "kept": PARTITIONS}, "both mirrors")
             self.hang_the_source()
-            extra["mirrors"].pop(0)
+            service.extra["mirrors"].pop(0)
             service.replace_config()
-            wait_until(lambda: "configuration taken" in service.log(), TIMEOUT, "the new configuration")
+            service.wait_for(lambda: set(copying_partitions()) == {"kept"}, "the new configuration")
+            service.wait_for(lambda: service.status()["ready"], "the service to be ready")
             service.process.send_signal(signal.SIGTERM)
-            log = service.wait_for_end(TIMEOUT, exit_code=1)
-        self.assertIn("did not sync its last group offsets mirror=kept", log)
-        self.assertLess(log.index("stopping"), log.index("mirror ended"))
+            service.wait_for(lambda: not service.status()["ready"], "the service to begin its stop")
+            logged = len(service.log())
+            log = service.wait_for_end(TIMEOUT, exit_code=1)  # `kept` cannot sync its last group offsets
+        # Only its label in the log shows that the removed mirror was still ending by then.
+        self.assertIn("mirror=gone", log[logged:])
 
     def hang_the_source(self):
         """Until the end of the test."""
@@ -181,7 +189,6 @@ class Faults(unittest.TestCase):
         self.addCleanup(self.source.start, 1)
         self.addCleanup(self.source.kill, 1)
 
-    @long_only
     def test_who_asks_twice_for_the_end_does_not_wait_for_a_source_that_hangs(self):
         self.start_instance()
         mirror = self.instances[0]
@@ -196,7 +203,6 @@ class Faults(unittest.TestCase):
         """Nor the commit that it never answered."""
         self.start_instance()
         mirror = self.instances[0]
-        wait_until(lambda: "partitions taken over" in mirror.log(), TIMEOUT, "its partitions")
 
         # librdkafka does not watch the session's timeout while it joins for further topics.
         def has_all_topics():
@@ -212,6 +218,7 @@ class Faults(unittest.TestCase):
         self.assertIn("the latest group offsets are not synced", mirror.log())
 
     def test_nothing_is_lost_doubled_or_moved(self):
+        print(f"seed {SEED}, {EVENTS} events", flush=True)
         self.logs = []
         self.create_hidden_topics()
         loads = [

@@ -4,26 +4,45 @@ import collections
 import concurrent.futures
 import json
 import math
-import re
 import subprocess
 import threading
 import time
 import unittest
 
-from tests.end_to_end import admin, copying, healthy_workloads, kafka
-from tests.end_to_end.healthy_workloads import LASTING_TOPICS, NIGHTLY_RECORDS, SHARED, STREAMS_INPUT, Workloads
+from tests.end_to_end import admin, copying, kafka
+from tests.end_to_end.healthy_workloads import (
+    LASTING_TOPICS,
+    NIGHTLY_RECORDS,
+    SHARED,
+    STREAMS_INPUT,
+    TRANSACTIONAL,
+    Workloads,
+)
 from tests.end_to_end.merge.merge_service import entry
 from tests.end_to_end.mirror.mirror_service import MirrorService
 from tests.end_to_end.mirror.tiered_cluster import TieredCluster
 from tests.end_to_end.mirror_runs import TIMEOUT, end_offsets
+from tests.end_to_end.versions import extent
 from tests.support import debian, mirrorpid
 
 VERSION = "4.4.0"
+SECONDS = extent("MIRRORPID_HEALTHY_SECONDS", 130, full=600)
 FIRST_COPY_SECONDS_MAX = 30  # from the creation of a nightly topic
-FIRST_COPY_OBSTACLE = re.compile(r"1 topic is (starting|in the first copy|not recorded.*)|.* of unknown lag")
 # librdkafka gives up the whole assignment when a subscribed topic is deleted, so nothing is copied until it rejoins.
-REJOIN_OBSTACLE = re.compile(r".*Subscribed topic not available.*|lost its membership.*|.* of unknown lag")
 REJOIN_SECONDS_MAX = 10  # from the deletion
+BEHIND_SECONDS_MAX = 30  # for a standby that is ready, except behind an open transaction
+
+
+def has_fault(mirror):
+    """Whether an entry of /api/v1/status shows something that neither a new nor a deleted topic explains."""
+    measured = [topic for topic in mirror["topics"] if topic["lag_known"] and topic["name"] != TRANSACTIONAL]
+    return bool(
+        mirror["troubled"]
+        or mirror["refused_topics"]
+        or any(group["state"] == "behind" for group in mirror["groups"])
+        or any(topic["behind_seconds"] > BEHIND_SECONDS_MAX for topic in measured)
+        or any(topic["state"] not in ("starting", "mirroring") for topic in mirror["topics"])
+    )
 
 
 def alert_test(scrapes):
@@ -98,14 +117,12 @@ class Healthy(unittest.TestCase):
             had_new_topic = self.has_new_topic()
             self.scrapes.append(self.service.metrics())
             if not self.scrapes[-1]["mirrorpid_mirror_failover_ready"]:
-                obstacles = self.service.obstacles()
-                if time.monotonic() < self.deleted_at + REJOIN_SECONDS_MAX:
-                    obstacles = [one for one in obstacles if not REJOIN_OBSTACLE.fullmatch(one)]
-                if not obstacles:
-                    continue
-                is_first_copy = had_new_topic or self.has_new_topic()
-                if not is_first_copy or not all(map(FIRST_COPY_OBSTACLE.fullmatch, obstacles)):
-                    self.record_failure(f"failover_ready is 0: {obstacles}")
+                (mirror,) = self.service.status()["mirrors"]
+                is_rejoining = time.monotonic() < self.deleted_at + REJOIN_SECONDS_MAX and not mirror["lag_known"]
+                is_first_copy = (had_new_topic or self.has_new_topic()) and not mirror["problem"]
+                is_excused = (is_rejoining or is_first_copy) and not has_fault(mirror)
+                if not mirror["failover_ready"] and not is_excused:
+                    self.record_failure(f"failover_ready is 0: {mirror['failover_obstacles']}")
 
     def has_first_copy(self):
         time.sleep(1)
@@ -127,7 +144,7 @@ class Healthy(unittest.TestCase):
                 self.service.wait_for(self.has_first_copy, "the first copy")
                 self.began = time.monotonic()
                 tasks.append(pool.submit(self.scrape))
-                end = self.began + healthy_workloads.SECONDS
+                end = self.began + SECONDS
                 while time.monotonic() < end or not running.have_all_happened():
                     self.assertLess(time.monotonic(), end + TIMEOUT, "a workload has not happened")
                     running.check()

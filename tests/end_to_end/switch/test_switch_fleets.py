@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import itertools
-import os
 import unittest
 
 from tests.end_to_end import admin
@@ -11,10 +10,15 @@ from tests.end_to_end.switch import applications, client, fleets
 from tests.end_to_end.switch.applications import committed_records, now
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster, SwitchCluster
-from tests.end_to_end.versions import long_only
+from tests.end_to_end.versions import extent, long_only
 from tests.support.findings import codes_of, problems_in
 
-SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
+SWITCHES = extent("MIRRORPID_SWITCHES", 2, full=10)
+
+
+def member_count(cluster, group):
+    arguments = ("--bootstrap-server", cluster.bootstrap[0], "--describe", "--members", "--group", group)
+    return sum(line.split()[:1] == [group] for line in cluster.tool("ConsumerGroupCommand", *arguments).splitlines())
 
 
 @long_only
@@ -65,13 +69,13 @@ class Fleets(SwitchCase):
             self.a.create_topic(kind, 2)
             writers[kind] = self.client(self.deployment, fleets.go_program(), self.deployment.bootstrap, kind)
             writers[kind].wait_for("acknowledged")
-        for former, target in ((self.a, self.b), (self.b, self.a)):
+        for target in (self.b, self.a):
             self.assert_clean(self.deployment, self.deployment.switch(target), 2)
             for fleet in self.fleets:
                 fleet.wait_for_progress()
             self.deployment.reverse()
-            plan = self.deployment.run(*self.deployment.aimed_at(former), "--dry-run", exit_codes=(0, 3))["plan"]
-            self.assertIn("2 groups with 40 members", plan[0], "no member has joined twice")
+            counts = {group: member_count(target, group) for group in ("sarama", "franz")}
+            self.assertEqual(counts, {"sarama": 20, "franz": 20}, "no member has joined twice")
         self.finish(self.a)
         self.assertEqual([fleet.repeated(self.since) for fleet in self.fleets], [[], []])
         for kind, writer in writers.items():
@@ -87,7 +91,7 @@ class Fleets(SwitchCase):
                 active.create_topic("async", 3)
                 deployment = self.deploy(active, standby)
                 writer = self.client(deployment, fleets.go_program(), deployment.bootstrap, "async")
-                for _ in range(SWITCHES // 2):
+                for _ in range(max(SWITCHES // 2, 2)):  # at least there and back
                     writer.wait_for_more("sent", 100)
                     deployment.switch(standby, "--settle", "0s")
                     deployment.reverse()
@@ -142,13 +146,13 @@ class Fleets(SwitchCase):
             self.deployment.reverse()
         self.finish(active)
 
-    def test_exactly_once_loops_come_and_go_through_ten_switches(self):
+    def test_exactly_once_loops_come_and_go_through_switches(self):
         self.churn("exact", "eager", "consumer")
 
-    def test_streams_instances_come_and_go_through_ten_switches(self):
+    def test_streams_instances_come_and_go_through_switches(self):
         self.churn("streams")
 
-    def test_go_members_come_and_go_through_ten_switches(self):
+    def test_go_members_come_and_go_through_switches(self):
         self.churn("sarama", "franz")
 
 

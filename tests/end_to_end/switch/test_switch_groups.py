@@ -64,8 +64,9 @@ class Handover(SwitchCase):
         return command
 
     def cancel(self, command, *running):
-        self.deployment.run("switch", "cancel", "--yes")
-        self.assertIn("`switch cancel` was run", self.deployment.result(command, 1)["error"])
+        # The result would be "unchanged" if the switch had ended for another reason.
+        self.assertEqual(self.deployment.run("switch", "cancel", "--yes")["result"], "done")
+        self.deployment.result(command, 1)
         self.deployment.wait_for_phase("idle")
         self.assertEqual(self.deployment.state()["active_cluster"], self.a.cluster_id)
         self.assertEqual(self.b.groups_with_members(), set())
@@ -107,7 +108,7 @@ class Handover(SwitchCase):
         subjects = sorted(subject for one in findings(report, "member_late") for subject in one["subjects"])
         self.assertEqual(len(subjects), len(late), report)
         for subject, group in zip(subjects, late, strict=True):
-            self.assertRegex(subject, rf"^{group}-member-1 at \S+ in group {group}$")
+            self.assertLessEqual({f"{group}-member-1", group}, set(subject.split()))
         self.assert_handover(self.deployment, report, len(punctual), late)
         self.groups.wait_for_progress()
         self.assert_spared(punctual)

@@ -1,15 +1,14 @@
 """Java's automatic commits lose no position in a planned switch, in whatever order a member's connections close."""
 
-import os
 import unittest
 
 from tests.end_to_end import admin
 from tests.end_to_end.switch import groups
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster
-from tests.end_to_end.versions import long_only
+from tests.end_to_end.versions import extent, long_only
 
-SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "20"))
+SWITCHES = extent("MIRRORPID_SWITCHES", 5, full=20)  # five have each delay, and one change of leaders
 DEFAULT_SESSION_MS = 45_000
 
 

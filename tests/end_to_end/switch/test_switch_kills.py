@@ -9,10 +9,10 @@ import unittest
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
-from tests.end_to_end.versions import IS_LONG
+from tests.end_to_end.versions import IS_LONG, extent
 
-SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "100"))
-SEED = int(os.environ.get("MIRRORPID_SEED", "1"))
+SWITCHES = extent("MIRRORPID_SWITCHES", 14, full=100)
+SEED = int(os.environ.get("MIRRORPID_SEED") or 1)
 STEPS = ("sync", "settle", "drain", "hold", "tables", "commit", "commit", "open", "fence", "activate")
 # If Kafka 4.4.0 loads its groups twice at once after a kill, their members never expire. Then the standby is restarted.
 REFUSALS_MAX = 20
@@ -57,6 +57,7 @@ class SwitchKills(SwitchCase):
         return has_moved
 
     def test_no_record_is_lost_or_repeated(self):
+        print(f"seed {SEED}, {SWITCHES} switches", flush=True)
         chance, self.outcomes, self.refusals = random.Random(SEED), collections.Counter(), 0
         active, standby = self.start_clusters(*(SwitchCluster("4.4.0", session_ms=6000) for _ in range(2)))
         deployment = self.deploy(active, standby)

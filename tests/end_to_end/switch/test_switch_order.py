@@ -1,15 +1,14 @@
 """Switches between clusters of three brokers whose partitions have other leaders."""
 
-import os
 import unittest
 
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SETTLE, SwitchCase, java_and_librdkafka
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.switch.producers import Producers
-from tests.end_to_end.versions import long_only
+from tests.end_to_end.versions import extent, long_only
 
-SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
+SWITCHES = extent("MIRRORPID_SWITCHES", 2, full=10)
 
 
 @long_only
