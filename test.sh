@@ -2,22 +2,35 @@
 # The tests, with all that they need installed and built:
 #   ./test.sh          one build, the quick linters, unit tests, a few seeds, and each job once on real Kafka
 #   ./test.sh --quick  the same without Kafka
-#   ./test.sh --rest   what CI runs after that: clang-tidy, the simulations' other seeds, more tests on real Kafka,
-#                      the proxy between scripted peers, and the proxy's unit tests under the address sanitizer
+#   ./test.sh --rest   what CI runs after that: clang-tidy, the slow unit tests, the simulations' other seeds, more
+#                      tests on real Kafka, the proxy between scripted peers, and its unit tests under sanitizers
+#   ./test.sh --changed [COMMIT] [--list]
+#                      the long tests that cover the changes since COMMIT, by default since the branch left main.
+#                      --list only shows them
 #   ./test.sh --all [PART...]
-#                      all of that, and what takes longer, or only the named parts (see tests/README.md).
-#                      FIRST_SEED (by default from the time) and SIMULATION_SECONDS (1200) steer each simulation, and
-#                      FUZZ_SECONDS (120) each fuzz target
+#                      the long tests, which are all parts but CI's `default` and `rest`, or only the named parts
 #   ./test.sh --module FILE...
 #                      the long form of these modules of tests/end_to_end
+#   ./test.sh --update-snapshots
+#                      rewrites the expected output in tests/end_to_end/snapshots
+# The long tests take their seed from the commit's hash, or from MIRRORPID_SEED. MIRRORPID_FULL=1 gives them the counts
+# and times of the nightly run. tests/README.md has the other variables.
 # Each step's output is in build/test-logs/PART/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
+export PYTHONDONTWRITEBYTECODE=1
+export AWS_EC2_METADATA_DISABLED=true  # tests of the instance metadata name a mock of their own
+# shellcheck source=scripts/testing/parts.sh
+source scripts/testing/parts.sh
 
-kafka_parts=(kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch})
-all_parts=(default rest simulations planted-bugs sanitizers threads "${kafka_parts[@]}" installation deployment
-  compilers fuzz)
+long_parts=(simulations planted-bugs sanitizers threads
+  kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch}
+  installation deployment compilers fuzz)
+all_parts=(default rest "${long_parts[@]}")
+parts=()
+modules=()  # of the part `module`
+since=      # the commit of --changed
 
 print_help() {
   sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' test.sh
@@ -28,319 +41,184 @@ usage() {  # ERROR
   echo "test.sh: $1"
   exit 2
 } >&2
+is_among() { [[ $1 != *" "* && " ${*:2} " == *" $1 "* ]]; }  # WORD WORD...
+
+# ---- What to run
+
+choose_parts() {  # PART...
+  local part
+  for part; do is_among "$part" "${all_parts[@]}" || usage "there is no part '$part'"; done
+  for part in "${all_parts[@]}"; do is_among "$part" "$@" && parts+=("$part"); done
+}
+
+choose_modules() {  # FILE...
+  local module
+  [ $# != 0 ] || usage "--module needs a file, such as tests/end_to_end/test_jobs.py"
+  for module in "${@#./}"; do
+    [ -f "$module" ] || usage "there is no file '$module'. Give a path such as tests/end_to_end/test_jobs.py"
+    [[ $module == tests/end_to_end/*test_*.py ]] ||
+      usage "'$module' is not a test module of the form tests/end_to_end/*test_*.py. For others, see tests/README.md"
+    is_among "$module" "${modules[@]}" || modules+=("$module")
+  done
+  parts+=(module)
+}
+
+choose_for_changes() {  # [COMMIT] [--list]
+  local word commits=() only_lists='' choice
+  for word; do
+    case $word in
+      --list) only_lists=1 ;;
+      -*) usage "--changed has no option '$word'" ;;
+      *) commits+=("$word") ;;
+    esac
+  done
+  [ ${#commits[@]} -le 1 ] || usage "--changed takes one commit, not '${commits[*]}'"
+  git rev-parse --verify --quiet HEAD >/dev/null 2>&1 || usage "--changed needs git, and a clone with its history"
+  if [ ${#commits[@]} = 0 ]; then
+    since=$({ git merge-base HEAD origin/main || git merge-base HEAD main || git rev-parse HEAD; } 2>/dev/null)
+  else
+    since=$(git rev-parse --verify --quiet "${commits[0]}^{commit}" 2>/dev/null) ||
+      usage "this clone has no commit '${commits[0]}'. Give a hash, a branch or a tag"
+  fi
+  git --no-pager log -1 --format='Since %h (%s):' "$since"
+  choice=$(changed_files "$since" | python3 -m scripts.testing.changes) || exit 1
+  echo "$choice"
+  local chosen_parts chosen_modules
+  mapfile -t chosen_parts < <(sed -n 's|^  \([^/]*\)$|\1|p' <<<"$choice")
+  mapfile -t chosen_modules < <(sed -n 's|^  \(.*/.*\)$|\1|p' <<<"$choice")
+  choose_parts "${chosen_parts[@]}"
+  [ ${#chosen_modules[@]} = 0 ] || choose_modules "${chosen_modules[@]}"
+  [[ -z $only_lists && ${#parts[@]} != 0 ]] || exit 0
+}
 
 case $#,${1:-} in
   0,) parts=(default) ;;
   1,--quick | 1,--rest) parts=("${1#--}") ;;
-  1,--all) parts=("${all_parts[@]}") ;;
-  *,--all)
-    parts=()
-    for part in "${@:2}"; do
-      [[ $part != *" "* && " ${all_parts[*]} " == *" $part "* ]] || usage "there is no part '$part'"
-      [[ " ${parts[*]} " == *" $part "* ]] || parts+=("$part")
-    done
-    ;;
-  *,--module)
-    parts=(module) modules=("${@:2}")
-    modules=("${modules[@]#./}")
-    [ $# -gt 1 ] || usage "--module needs a file, such as tests/end_to_end/test_jobs.py"
-    for module in "${modules[@]}"; do
-      [ -f "$module" ] || usage "there is no file '$module'. Give a path such as tests/end_to_end/test_jobs.py"
-      [[ $module == tests/end_to_end/*test_*.py ]] ||
-        usage "'$module' is not a test module of the form tests/end_to_end/*test_*.py. For others, see tests/README.md"
-    done
-    ;;
+  1,--update-snapshots) parts=(snapshots) ;;
+  1,--all) parts=("${long_parts[@]}") ;;
+  *,--all) choose_parts "${@:2}" ;;
+  *,--module) choose_modules "${@:2}" ;;
+  *,--changed) choose_for_changes "${@:2}" ;;
   1,-h | 1,--help) print_help && exit ;;
   *) usage "unknown arguments '$*'. Parts follow --all" ;;
 esac
-: "${FIRST_SEED:=$((EPOCHSECONDS * 1000))}" "${SIMULATION_SECONDS:=1200}" "${FUZZ_SECONDS:=120}"
-for name in FIRST_SEED SIMULATION_SECONDS FUZZ_SECONDS; do
-  [[ ${!name} =~ ^[1-9][0-9]{0,17}$ ]] || usage "$name must be a positive whole number of up to 18 digits, not '${!name}'"
+
+# ---- Seeds and times
+
+require_number() {  # VARIABLE DIGITS_MAX
+  [[ -z ${!1:-} || ${!1} =~ ^[1-9][0-9]{0,$(($2 - 1))}$ ]] ||
+    usage "$1 must be a positive whole number of up to $2 digits, not '${!1}'"
+}
+require_number MIRRORPID_SEED 7  # the test clients multiply it in 32 bits
+for name in FIRST_SEED SIMULATION_SECONDS FUZZ_SECONDS; do require_number $name 18; done
+[[ ${MIRRORPID_FULL:-1} == 1 ]] || usage "MIRRORPID_FULL must be 1 or empty, not '$MIRRORPID_FULL'"
+
+if [ -n "${MIRRORPID_SEED:-}" ]; then
+  seed=$MIRRORPID_SEED seed_origin=MIRRORPID_SEED
+elif hash=$(git rev-parse --verify --quiet HEAD 2>/dev/null); then
+  seed=$((16#${hash:0:5} + 1)) seed_origin="commit ${hash:0:8}"
+else
+  seed=$((EPOCHSECONDS % 1000000 + 1)) seed_origin="the time, because there is no commit"
+fi
+repetition="MIRRORPID_SEED=$seed"
+for name in MIRRORPID_FULL FIRST_SEED SIMULATION_SECONDS FUZZ_SECONDS; do
+  [ -z "${!name:-}" ] || repetition+=" $name=${!name}"
 done
-
-# Runs a command as a step: step NAME KIND SECONDS_MAX COMMAND... (kinds: see scripts/summary.py). The limits only catch
-# hangs, so they allow for a heavily loaded machine.
-step() {
-  local name=$1 kind=$2 limit=$3 began=$SECONDS status
-  shift 3
-  printf '[%4d s] %s\n' $SECONDS "$name"
-  # INT first: it lets Python tests end what they started.
-  "${priority[@]}" timeout --signal=INT --kill-after=60 "$limit" "$@" </dev/null >"$logs/$name.log" 2>&1 &
-  child=$!
-  wait $child
-  status=$?
-  child=
-  echo "$name $kind $status" >>"$logs/steps"
-  printf '[%4d s] %s took %d s\n' $SECONDS "$name" $((SECONDS - began))
-  [ $status = 0 ] && return
-  printf -- '--- %s failed (status %d); its failed tests, and the end of %s:\n' "$name" $status "$logs/$name.log"
-  grep -E '^(FAIL|ERROR): ' "$logs/$name.log" | head -n 20
-  tail -n 40 "$logs/$name.log"
-  printf -- '---\n'
-  return $status
-}
-priority=()
-child=
-background=
-interrupt() {
-  [ -z "$background" ] || kill -TERM "$background" 2>/dev/null
-  [ -z "$child" ] || kill -INT "$child"
-  wait
-  exit 130
-}
-trap interrupt INT TERM HUP
-
-# Runs a function's steps at the lowest priority beside the following ones, until finish_background.
-in_background() {
-  (
-    trap interrupt TERM HUP
-    # Where the kernel groups processes by session, `nice` counts only within one.
-    priority=(setsid bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"' idle)
-    "$@"
-  ) &
-  background=$!
-}
-finish_background() {
-  wait "$background"
-  background=
+if [ -n "$since" ]; then repetition+=" ./test.sh --changed ${since:0:12}"; else repetition+=" ./test.sh $*"; fi
+print_seed() {
+  [[ " ${parts[*]}" =~ \ (simulations|kafka-|module|fuzz) ]] || return 0
+  echo "The seed is $seed, from $seed_origin. To repeat this run: $repetition"
 }
 
-jobs=$(scripts/jobs.sh)
-export CMAKE_BUILD_PARALLEL_LEVEL=$jobs CTEST_PARALLEL_LEVEL=$jobs PYTHONDONTWRITEBYTECODE=1
-export AWS_EC2_METADATA_DISABLED=true  # tests of the instance metadata name a mock of their own
+# A simulation counts up from its first seed, so neighbouring seeds must start far apart.
+: "${FIRST_SEED:=$((seed * 1000000))}"
+if [ -n "${MIRRORPID_FULL:-}" ]; then
+  : "${SIMULATION_SECONDS:=1200}" "${FUZZ_SECONDS:=120}"
+else
+  : "${SIMULATION_SECONDS:=120}" "${FUZZ_SECONDS:=30}"
+fi
 
-# Configures a preset and builds its targets as far as they go.
-build() {  # NAME PRESET [TARGET...]
-  # shellcheck disable=SC2016
-  step "$1" build 10800 bash -c 'cmake --preset "$0" && cmake --build --preset "$0" -- -k 0 "$@"' "${@:2}"
-}
-unit_tests() {  # NAME PRESET [CTEST_OPTION...]
-  step "$1" tests 3600 ctest --preset "$2" --no-tests=error --output-junit "$PWD/$logs/$1.xml" "${@:3}"
-}
-python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE...
-  local name=$1 limit=$2 program=$3 at_a_time=$4
-  shift 4
-  step "$name" tests "$limit" env MIRRORPID="$PWD/$program" \
-    python3 scripts/run_python_tests.py --results "$logs/$name.xml" --jobs "$at_a_time" "$@"
-}
-
-program=build/release/mirrorpid
-first_scripts=(tests/scripts/test_{documents,findings,folders,hardening,journeys,reference}.py)
-interface_module=tests/proxy/test_released.py
-jobs_module=tests/end_to_end/test_jobs.py
-# Only in --all.
-long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/*/test_*_upgrade.py
-  tests/end_to_end/merge/test_merge_{day_two,earlier_copies,first_day,groups,guide,healthy,import_config,mirror_maker,oldest,schemas}.py
-  tests/end_to_end/merge/test_merge_{checklist,defaults,events,following,linger,old_source,operation,quota,takeover,trial}.py
-  tests/end_to_end/merge/test_state_move.py
-  tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,shared_port,tools,topology}.py
-  tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
-  tests/end_to_end/mirror/test_{mirror_defaults,mirror_healthy,one_file,preflight,topic_list}.py
-  tests/end_to_end/switch/test_switch_{clients,estate,failover,fleets,gaps,groups,java_defaults,journals,logins,order}.py
-  tests/end_to_end/switch/test_switch_{positions,preflight,serving,streams}.py)
-# Their clients write at a fixed rate. Beside other modules, they build a backlog, and outlast the clients' timeouts.
-exclusive_modules=(tests/end_to_end/merge/test_merge_kills.py tests/end_to_end/mirror/test_copying_faults.py
-  tests/end_to_end/switch/test_switch_{fleets,kills,logins,order,secured}.py)
-
-# The proxy and what it reads from clients. The jobs take too long to build, so the part `sanitizers` has them.
-sanitized_in_ci=(codec mapping config base state relay)
-
-simulation() {  # FOLDER/NAME [FIRST_SEED (COUNT | SECONDSs)]
-  local name=${1#*/}-simulation extent=${3:-0}
-  step "$name" check $((${extent%s} + 3600)) "build/release/tests/proxy/jobs/$1_simulation" "${@:2}"
-  grep '^seeds ' "$logs/$name.log"
-}
-
-# ./demo.sh builds the program in the same folder and with the same flags.
-build_program() {
-  build build-program release mirrorpid kafka_client librdkafka_job
-}
-
-# The tests are compiled while the Python tests wait for brokers and timeouts.
-part_default() {
-  build_program
-  in_background build build-release release
-  step format check 1800 scripts/check_format.sh
-  for checker in ruff mypy shellcheck; do
-    step "$checker" check 1800 scripts/lint.py --only "$checker"
-  done
-  step demo check 900 $program demo
-  python_tests interface-tests 1800 $program "$jobs" $interface_module "${first_scripts[@]}"
-  [ "$part" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
-  finish_background
-  # CI's other seeds are in the part `rest`.
-  simulation merge/merge 1 15
-  simulation mirror/standby 1 15
-  simulation switching/switch 1 2
-  unit_tests unit-tests release
-}
-
-# These steps only compute, so they use the time in which the tests on real Kafka wait.
-checks_without_waits() {
-  build build-dev dev "${sanitized_in_ci[@]/%/_tests}"
-  simulation mirror/standby
-  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs"
-}
-
-part_rest() {
-  build build-release release
-  in_background checks_without_waits
-  # Three at a time, because a module waits for its brokers for most of its time.
-  python_tests end-to-end 10800 $program 3 --except=$jobs_module "${long_modules[@]/#/--except=}" tests/end_to_end
-  python_tests proxy-tests 3600 $program "$jobs" --except=$interface_module tests/proxy
-  python_tests script-tests 1800 $program "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
-  until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
-  # The release build has run the exhaustive tests, which take minutes with sanitizers.
-  local exhaustive='every truncation|crash, lag|with ids that is cut short'
-  unit_tests unit-tests-sanitized dev -R "^($(IFS='|' && echo "${sanitized_in_ci[*]}")):" -E "$exhaustive"
-  simulation merge/merge
-  simulation switching/switch
-  finish_background
-}
-
-part_simulations() {
-  build build-release release
-  echo "FIRST_SEED=$FIRST_SEED SIMULATION_SECONDS=$SIMULATION_SECONDS"
-  in_background simulation mirror/standby "$FIRST_SEED" "${SIMULATION_SECONDS}s"
-  simulation merge/merge "$FIRST_SEED" "${SIMULATION_SECONDS}s"
-  finish_background
-  in_background simulation switching/switch "$FIRST_SEED" "${SIMULATION_SECONDS}s"
-  step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
-  step scale check 1800 build/release/tests/proxy/jobs/mirror/replication/simulation_tests '[.scale]'
-  finish_background
-}
-
-part_planted_bugs() {
-  build build-release release
-  for name in replicator standby merge switch; do
-    step "$name-planted-bugs" check 7200 tests/planted_bugs.py "$name" build/release
-  done
-}
-
-part_sanitizers() {
-  build build-dev dev
-  unit_tests unit-tests-sanitized dev
-  python_tests proxy-tests-sanitized 3600 build/dev/mirrorpid 3 tests/proxy
-}
-
-part_threads() {
-  build build-tsan tsan
-  unit_tests unit-tests-tsan tsan
-  python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy
-  build_program
-  local -x KAFKA_CLIENT=$PWD/build/release/tests/end_to_end/kafka_client  # only the program is under test
-  python_tests hub-tsan 3600 build/tsan/mirrorpid 1 tests/end_to_end/merge/test_merge_hub.py
-}
-
-# Every module on real Kafka belongs to the first part that matches.
-kafka_part_of() {
-  case ${1#tests/end_to_end/} in
-    *_upgrade.py) echo upgrades ;;
-    proxy/*) echo proxy ;;
-    merge/*) echo merge ;;
-    mirror/test_copying_faults.py | mirror/test_backfill.py) echo mirror-faults ;;
-    mirror/test_cutover* | mirror/test_pipeline_failover.py | mirror/test_lineage.py) echo cutover ;;
-    mirror/*) echo mirror ;;
-    switch/*_kills.py) echo switch-kills ;;
-    switch/*_clients.py | switch/*_fleets.py | switch/*_groups.py | switch/*_order.py | switch/*_streams.py | \
-      switch/*_java_defaults.py)
-      echo switch-clients ;;
-    switch/*) echo switch ;;
-    *) echo guides ;;
-  esac
-}
-
-long_tests() {  # MODULE...
-  build build-release release mirrorpid kafka_client librdkafka_job contract_tests
-  [[ $* != *_upgrade.py* ]] || step build-last-release build 21600 python3 -m tests.end_to_end.released
-  local -x MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE=$PWD/$logs/clients.md
-  local module together=() alone=()
-  for module; do
-    if [[ " ${exclusive_modules[*]} " == *" $module "* ]]; then alone+=("$module"); else together+=("$module"); fi
-  done
-  [ ${#together[@]} = 0 ] || python_tests "$part" 10800 $program 3 "${together[@]}"
-  [ ${#alone[@]} = 0 ] || python_tests "$part-alone" 10800 $program 1 "${alone[@]}"
-}
-
-part_on_kafka() {
-  local module modules=()
-  while read -r module; do
-    [ "kafka-$(kafka_part_of "$module")" != "$part" ] || modules+=("$module")
-  done < <(find tests/end_to_end -name 'test*.py' ! -path $jobs_module | sort)
-  long_tests "${modules[@]}"
-}
-
-part_installation() {
-  build_program
-  build build-package package
-  python_tests installation 10800 $program 1 tests/installation
-}
-
-# One module at a time, because each has an emulated guest.
-part_deployment() {
-  build_program
-  build build-package package
-  python_tests deployment 7200 $program 1 tests/deployment
-}
-
-part_compilers() {
-  step configure build 3600 bash -c 'cmake --preset release && cmake --preset dev'
-  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" --alone
-  step arm64-sysroot build 3600 scripts/arm64_sysroot.sh
-  build build-arm64 arm64
-  unit_tests unit-tests-arm64 arm64
-  step demo-arm64 check 900 qemu-aarch64 -cpu max,pauth-impdef=on -L build/arm64-sysroot build/arm64/mirrorpid demo
-}
-
-part_fuzz() {
-  build build-fuzz fuzz
-  for corpus in tests/fuzz/corpus/*/; do
-    name=$(basename "$corpus")
-    target=$(find build/fuzz -type f -name "${name}_fuzz")
-    mkdir -p "build/fuzz-corpus/$name"  # what is found new goes here; the repository's seeds are read only
-    step "fuzz-$name" check $((FUZZ_SECONDS + 300)) "$target" -max_total_time="$FUZZ_SECONDS" -timeout=10 \
-      -rss_limit_mb=2048 -print_final_stats=1 -artifact_prefix="$logs/fuzz-$name-" \
-      "build/fuzz-corpus/$name" "$corpus"
-  done
-}
+# ---- The run
 
 # For all parts at once and not as a step, because sudo may ask for a password on the terminal.
-packages=(build test lint)
-[[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|module|installation|compilers) ]] && packages+=(ci)
-[[ " ${parts[*]}" =~ \ (kafka-|module|installation|compilers) ]] && packages+=(package all)
-[[ " ${parts[*]}" =~ \ deployment ]] && packages+=(package deployment)
-printf '[%4d s] packages\n' $SECONDS
-if ! scripts/install.sh "${packages[@]}" || ! scripts/install_python_packages.sh; then
+install_packages() {
+  local packages=(build test lint)
+  [[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|module|installation|compilers) ]] && packages+=(ci)
+  [[ " ${parts[*]}" =~ \ (kafka-|module|installation|compilers) ]] && packages+=(package all)
+  [[ " ${parts[*]}" =~ \ deployment ]] && packages+=(package deployment)
+  printf '[%4d s] packages\n' $SECONDS
+  scripts/install.sh "${packages[@]}" && scripts/install_python_packages.sh
+}
+
+run_part() {  # PART [COMMAND...]
+  local logs=build/test-logs/$1 began=$SECONDS
+  if [ $# = 1 ]; then "part_$1"; else "${@:2}"; fi
+  printf '[%4d s] part %s took %d s\n' $SECONDS "$1" $((SECONDS - began))
+}
+prepare_parts() {  # PART...
+  local part logs
+  for part; do
+    logs=build/test-logs/$part
+    [ "$(type -t "prepare_$part")" != function ] || "prepare_$part"
+    : >"$logs/prepared"
+  done
+}
+run_on_kafka() {
+  if [ ${#modules[@]} != 0 ]; then
+    long_tests "${modules[@]}"
+  else
+    list_modules list-modules "${on_kafka[@]}" && long_tests "${listed[@]}"
+  fi
+}
+
+in_ci=() on_kafka=() others=()
+for part in "${parts[@]}"; do
+  case $part in
+    default | quick | rest | snapshots) in_ci+=("$part") ;;
+    kafka-* | module) on_kafka+=("$part") ;;
+    *) others+=("$part") ;;
+  esac
+done
+# Several parts on real Kafka share one queue of modules and one folder, so that none waits for another's last module.
+kafka_logs=("${on_kafka[@]}")
+[ ${#on_kafka[@]} -le 1 ] || kafka_logs=(kafka)
+folders=("${in_ci[@]}" "${kafka_logs[@]}" "${others[@]}")
+folders=("${folders[@]/#/build/test-logs/}")
+
+# The tests on real Kafka wait for most of their time, which the other parts use to prepare.
+run_parts() {
+  local part preparing
+  for part in "${in_ci[@]}"; do run_part "$part"; done
+  if is_among planted-bugs "${others[@]}"; then logs=build/test-logs/planted-bugs build build-release release; fi
+  if [ ${#on_kafka[@]} = 0 ]; then
+    prepare_parts "${others[@]}"
+  else
+    # First, because the presets share librdkafka's build, and the lowest priority must not hold that up.
+    logs=build/test-logs/${kafka_logs[0]} build_program
+    in_background prepare_parts "${others[@]}"
+    preparing=$!
+    run_part "${kafka_logs[0]}" run_on_kafka
+  fi
+  for part in "${others[@]}"; do
+    [ -z "${preparing:-}" ] || wait_until "$preparing" test -e "build/test-logs/$part/prepared"
+    run_part "$part"
+  done
+  wait
+}
+
+print_seed
+if ! install_packages; then
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
 fi
 export PATH=$PWD/build/venv/bin:$PATH
-
-for part in "${parts[@]}"; do
-  logs=build/test-logs/$part
-  rm -rf "$logs"
-  mkdir -p "$logs" && : >"$logs/steps" || exit 1
-  part_began=$SECONDS
-  case $part in
-    default | quick) part_default ;;
-    rest) part_rest ;;
-    simulations) part_simulations ;;
-    planted-bugs) part_planted_bugs ;;
-    sanitizers) part_sanitizers ;;
-    threads) part_threads ;;
-    kafka-*) part_on_kafka ;;
-    module) long_tests "${modules[@]}" ;;
-    installation) part_installation ;;
-    deployment) part_deployment ;;
-    compilers) part_compilers ;;
-    fuzz) part_fuzz ;;
-  esac
-  printf '[%4d s] part %s took %d s\n' $SECONDS "$part" $((SECONDS - part_began))
+for folder in "${folders[@]}"; do
+  rm -rf "$folder" && mkdir -p "$folder" && : >"$folder/steps" || exit 1
 done
+run_parts
 
 left_out=()
-for part in "${all_parts[@]}"; do
-  [[ " ${parts[*]} " == *" $part "* ]] || left_out+=("$part")
-done
+for part in "${all_parts[@]}"; do is_among "$part" "${parts[@]}" || left_out+=("$part"); done
 [ ${#left_out[@]} = 0 ] || echo "not in this run (./test.sh --all PART): ${left_out[*]}"
-exec python3 scripts/summary.py "${parts[@]/#/build/test-logs/}"
+print_seed
+exec python3 scripts/summary.py "${folders[@]}"

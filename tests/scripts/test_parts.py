@@ -1,9 +1,12 @@
 """The parts of `./test.sh --all`: what the pages say of them, and which of them needs the last release."""
 
+import json
 import re
 import subprocess
 import unittest
 
+from scripts.testing import changes, modules
+from scripts.testing.sources import read_sources
 from tests.support.mirrorpid import REPOSITORY
 
 END_TO_END = REPOSITORY / "tests/end_to_end"
@@ -27,9 +30,21 @@ class Parts(unittest.TestCase):
     def test_the_tests_page_has_one_row_for_each(self):
         self.assertEqual(re.findall(r"(?m)^\| `([\w-]+)` \|", table_with("part", "tests/README.md")), parts())
 
-    def test_contributors_are_sent_to_each_part_that_ci_does_not_run(self):
-        cells = re.findall(r"(?m)^\|.*\|(.*)\|$", table_with("a change to", "CONTRIBUTING.md"))
-        self.assertEqual(set(re.findall(r"`([\w-]+)`", "".join(cells))), set(parts()) - {"default", "rest"})
+    def test_every_part_on_real_kafka_has_modules(self):
+        on_kafka = {part for part in parts() if part.startswith("kafka-")}
+        self.assertEqual({modules.part_of(module) for module in modules.long_modules(read_sources())}, on_kafka)
+
+    def test_changes_can_select_each_other_part_that_ci_does_not_run(self):
+        selected = {part for _, tests in changes.RULES for part in tests.parts}
+        self.assertEqual(selected, {part for part in parts() if not part.startswith("kafka-")} - {"default", "rest"})
+
+    def test_the_list_of_slow_unit_tests_names_only_tests_that_exist(self):
+        command = ["ctest", "--preset", "release", "--show-only=json-v1"]
+        known = {test["name"] for test in json.loads(subprocess.check_output(command, cwd=REPOSITORY))["tests"]}
+        lines = (REPOSITORY / "tests/slow_unit_tests.txt").read_text().splitlines()
+        listed = {line for line in lines if not line.startswith("#")}
+        self.assertTrue(listed)
+        self.assertEqual(listed - known, set(), "rename or delete these lines of tests/slow_unit_tests.txt")
 
     def test_only_upgrade_tests_use_the_last_release(self):
         users = [path for path in END_TO_END.rglob("*.py") if "released.program(" in path.read_text()]
