@@ -6,6 +6,7 @@ import random
 import time
 import unittest
 
+from tests.end_to_end.snapshots.files import steps
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
@@ -13,7 +14,9 @@ from tests.end_to_end.versions import IS_LONG, extent
 
 SWITCHES = extent("MIRRORPID_SWITCHES", 14, full=100)
 SEED = int(os.environ.get("MIRRORPID_SEED") or 1)
-STEPS = ("sync", "settle", "drain", "hold", "tables", "commit", "commit", "open", "fence", "activate")
+PLANNED = steps("switch", "planned")
+# The preflight changes nothing. From `settle` on, clients notice the switch, so those steps count three times.
+STEPS = PLANNED[PLANNED.index("prepare") :] + PLANNED[PLANNED.index("settle") :] * 2
 # If Kafka 4.4.0 loads its groups twice at once after a kill, their members never expire. Then the standby is restarted.
 REFUSALS_MAX = 20
 VICTIMS = ("command", "command", "instance", "instance", "broker", None, None, None)
