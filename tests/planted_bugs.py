@@ -13,6 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+REPOSITORY = Path(__file__).resolve().parents[1]
+
 
 class Bug(NamedTuple):
     """`wrong` replaces `right`, and has `@` in its place. BUG is true only while this bug is sought, so that one build
@@ -66,7 +68,7 @@ STANDBY_BUGS = [
     Bug("a purge that does not wait", "proxy/jobs/mirror/sync/log_start_sync.cpp",
         "settings.is_purged_by_applications()", "!BUG && @"),
     Bug("an original that becomes a copy", "proxy/jobs/mirror/lifecycle/lineage.cpp",
-        "std::ranges::count(lineage, copy) > 0) return true;", "!BUG && @"),
+        "std::ranges::contains(lineage, copy)) return true;", "!BUG && @"),
     Bug("a history that follows a late source", "proxy/jobs/mirror/lifecycle/copy_settings.cpp",
         "settings.history_ends = record->history_ends;", "if (!BUG) @"),
     Bug("a backfill that nobody ends", "proxy/jobs/mirror/instance/mirror_job.cpp",
@@ -199,7 +201,7 @@ def files_of(unit: str) -> list[Path]:
     """The source files that one compile command covers."""
     is_unity = Path(unit).parent.name == "Unity"
     return [
-        Path(name).resolve()
+        (REPOSITORY / name).resolve()
         for name in (re.findall(r'#include "(.*)"', Path(unit).read_text()) if is_unity else [unit])
     ]
 
@@ -207,7 +209,7 @@ def files_of(unit: str) -> list[Path]:
 def plant(bugs: list[Bug]) -> dict[Path, str]:
     texts: dict[Path, str] = {}
     for number, bug in enumerate(bugs):
-        path = Path(__file__).resolve().parents[1] / bug.file
+        path = REPOSITORY / bug.file
         text = texts.get(path) or path.read_text()
         if text.count(bug.right) != 1:
             sys.exit(f"{bug.file} must contain `{bug.right}` once; update this script")
