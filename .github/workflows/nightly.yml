@@ -7,7 +7,7 @@ on:
 permissions: {contents: read}
 
 jobs:
-  parts:  # the simulations' first seed comes from the time, so each night has new ones
+  parts:  # the run's number is the seed, so a night without a new commit has a new one
     strategy:
       fail-fast: false
       matrix:
@@ -19,7 +19,7 @@ jobs:
       name: ${{ matrix.part }}
       # The summary fails if a test was skipped for lack of a tool or a privilege.
       command: >-
-        ./test.sh --all ${{ matrix.part }} &&
+        MIRRORPID_FULL=1 MIRRORPID_SEED=${{ github.run_number }} ./test.sh --all ${{ matrix.part }} &&
         python3 scripts/summary.py --allowed-skips .ci/allowed-skips.txt build/test-logs/${{ matrix.part }}
       # Podman and the emulated guest create namespaces and devices, and Podman's store cannot lie on an overlay.
       container-options: --privileged --volume /var/lib/containers
