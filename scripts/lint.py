@@ -19,8 +19,6 @@ CHECKERS = ("clang-tidy", "ruff", "mypy", "shellcheck")
 IGNORED_FOLDER = re.compile(r"build(-[^/]*)?|\.(?!ci$)[^/]+|.*/node_modules")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-22"
-# Only the version of clang that wrote a precompiled header can read it.
-PRECOMPILED_HEADER = re.compile(r" -Xclang -include(-pch)? -Xclang \S*/cmake_pch\.hxx\S*")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "mirrorpid/clang-tidy"
 PASSED_SECONDS_MAX = 7 * 86400  # bounds the folder, and how long a change of the system's headers goes unnoticed
 
@@ -73,11 +71,11 @@ def write_units(sources: list[str], build: Path, alone: bool) -> list[Path]:
     pending = {(REPOSITORY / name).resolve() for name in sources}
     entries = []
     groups: list[Path] = []
-    for entry in json.loads(PRECOMPILED_HEADER.sub("", (build / "compile_commands.json").read_text())):
+    for entry in json.loads((build / "compile_commands.json").read_text()):
         if Path(entry["file"]).parent.name != "Unity":
             entries.append(entry)
             continue
-        members = [Path(name).resolve() for name in INCLUDE.findall(Path(entry["file"]).read_text())]
+        members = [(REPOSITORY / name).resolve() for name in INCLUDE.findall(Path(entry["file"]).read_text())]
         selected = [] if alone else [member for member in members if member in pending]
         if len(selected) > 1:
             # The analyzer follows included source files only under this name.

@@ -72,7 +72,7 @@ RULES: tuple[tuple[str, Tests], ...] = (
     ("proxy/jobs/merge/*", SIMULATED | MERGE),
     ("proxy/jobs/mirror/*", SIMULATED | MIRROR | SWITCH),
     ("proxy/jobs/switching/*", SIMULATED | FUZZED | SWITCH),
-    ("proxy/app/demo/*", DEMOS),
+    ("proxy/app/demo*", DEMOS),
     ("proxy/app/commands/demo.*", DEMOS),
     ("proxy/app/commands/*_import*", IMPORTS),
     ("proxy/app/commands/merge*", MERGE),

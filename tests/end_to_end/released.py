@@ -55,7 +55,8 @@ def _build():
         subprocess.check_call(["cmake", "--preset", "demo", *_BUILD_OPTIONS], cwd=tree)
         jobs = subprocess.check_output(["scripts/jobs.sh"], cwd=tree, text=True).strip()
         environment = {**os.environ, "CCACHE_DISABLE": "1"}  # only the program is needed again
-        subprocess.check_call(["cmake", "--build", "--preset", "demo", "--parallel", jobs], cwd=tree, env=environment)
+        build = ["cmake", "--build", "--preset", "demo", "--target", "mirrorpid", "--parallel", jobs]
+        subprocess.check_call(build, cwd=tree, env=environment)
         (tree / "build/release/mirrorpid").replace(_cached())
     finally:
         shutil.rmtree(tree, ignore_errors=True)

@@ -68,7 +68,7 @@ class Checkers(unittest.TestCase):
 
     def test_files_that_are_compiled_together_are_all_checked_and_analysed(self):
         unity = self.root / "build/dev/Unity/unity_0_cxx.cxx"
-        self.write(unity, "".join(f'#include "{self.root}/proxy/{name}.cpp"\n' for name in ("old", "one", "two")))
+        self.write(unity, "".join(f'#include "proxy/{name}.cpp"\n' for name in ("old", "one", "two")))
         command = f"clang++-22 -std=c++23 -I{self.root} -c {unity}"
         entry = {"directory": str(self.root), "file": str(unity), "command": command}
         self.write("build/dev/compile_commands.json", json.dumps([entry]))
@@ -82,17 +82,6 @@ class Checkers(unittest.TestCase):
             self.write("proxy/two.cpp", text)
             self.assert_lint(exit_code, finding)
             self.assert_lint(exit_code, finding, "--alone")
-
-    def test_a_file_is_checked_without_the_precompiled_header_of_its_target(self):
-        source, header = self.root / "proxy/new.cpp", self.root / "build/dev/cmake_pch.hxx"
-        self.write(header, "#include <string>\n")
-        precompiled = f"-Xclang -include-pch -Xclang {header}.pch -Xclang -include -Xclang {header}"
-        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-22 {precompiled} -c {source}"}
-        self.write("build/dev/compile_commands.json", json.dumps([entry]))
-        self.write(source, "#include <string>\nstd::string name();\n")
-        self.assert_lint(0, "clang-tidy: passed (files: 1)")
-        self.write(source, "std::string name();\n")
-        self.assert_lint(1, "undeclared identifier 'std'")
 
     def test_a_pass_is_remembered_until_a_header_a_flag_or_a_rule_changes(self):
         source, system = self.root / "proxy/new.cpp", self.root / "build/system"
