@@ -7,10 +7,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS MATCHES "--gcc
                   COMMAND_ERROR_IS_FATAL ANY)
   cmake_path(GET libgcc PARENT_PATH gcc_folder)
   string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_folder}")
-  # clang would also take the linker beside that GCC, and conda-forge's does not find what Debian's libraries need.
+  # The linker must be that of g++, whose assembler has built librdkafka: Debian 12's turns one of its relocations into a
+  # wrong instruction, without a warning. Only with this sysroot does conda-forge's find what Debian's libraries need.
   # The loader would find Debian's libstdc++, so the program contains its own.
-  find_program(ld_program ld REQUIRED NO_CACHE)
-  string(APPEND CMAKE_EXE_LINKER_FLAGS " --ld-path=${ld_program} -static-libstdc++")
+  execute_process(COMMAND ${gxx_program} -print-prog-name=ld OUTPUT_VARIABLE linker OUTPUT_STRIP_TRAILING_WHITESPACE
+                  COMMAND_ERROR_IS_FATAL ANY)
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " --ld-path=${linker} --sysroot=/ -static-libstdc++")
 endif()
 
 try_compile(has_standard_library SOURCE_FROM_CONTENT library.cpp [[
