@@ -34,6 +34,11 @@ class Command(Process):
     def json(self):
         return json.loads(self.output())
 
+    def subjects(self, code):
+        """Those of the findings with this code, or None if there is no such finding. Needs `--format json`."""
+        found = [one for one in self.json()["findings"] if one["code"] == code]
+        return {subject for one in found for subject in one["subjects"]} if found else None
+
     def steps(self):
         return re.findall(r'\bstep(?:=|":")([\w-]+)', self.log())
 
@@ -121,6 +126,18 @@ class Drill(unittest.TestCase):
             file.write_text("".join(f"{key}={value}\n" for key, value in client_properties(user).items()))
         return file
 
+    def file(self, *mirrors):
+        """A configuration file from A to B. Each mirror has further keys, or other values."""
+
+        def cluster(site):
+            return {"bootstrap_servers": site.servers.split(","), "client": client_properties("mirror")}
+
+        keys = {"name": "standby", "source": cluster(self.a), "topics": [self.topic], "groups": [self.group]}
+        settings = {"version": 1, "destination": cluster(self.b), "mirrors": [keys | one for one in mirrors]}
+        path = self.directory / "mirrorpid.yaml"
+        path.write_text(json.dumps(settings))
+        return path
+
     def link(self, site):
         return self._exits.enter_context(contextlib.closing(Link(site)))
 
@@ -151,6 +168,9 @@ class Drill(unittest.TestCase):
 
     def call(self, name, *options, exit_code=0, **route):
         return self.finish(self.start(name, *options, **route), exit_code)
+
+    def report(self, name, *options, **keywords):
+        return self.call(name, *options, "--format", "json", **keywords)
 
     def once(self):
         return self.call("mirror", "--once")
@@ -237,6 +257,10 @@ class Drill(unittest.TestCase):
         else:
             self.once()
         self.assert_complete(self.destination)
+
+    def assert_finds(self, command, code):
+        """The command's JSON has a finding with this code about the topic."""
+        self.assertIn(self.topic, command.subjects(code) or (), f"the subjects of {code}")
 
     def assert_not_recopied(self):
         self.assertEqual(self.a.metadata(self.topic)["topic_id"], self.original_id)

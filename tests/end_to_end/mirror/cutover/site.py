@@ -171,8 +171,11 @@ class Site(kafka.Cluster):
         (result,) = admin.call(self, "DescribeConfigs", 2, {"resources": [resource]})["results"]
         return {row["name"]: row["value"] for row in result["configs"] if row["config_source"] == _TOPIC_OVERRIDE}
 
-    def state(self, topic):
-        """The state in the topic record, or None."""
+    def topic_record(self, topic):
+        """Empty if there is none."""
         records = self.read("__mirrorpid_topics") if self.leaders("__mirrorpid_topics") else []
         value = {record.key: record.value for record in records}.get(topic.encode())
-        return json.loads(value)["state"] if value else None
+        return json.loads(value or "{}")
+
+    def state(self, topic):
+        return self.topic_record(topic).get("state")

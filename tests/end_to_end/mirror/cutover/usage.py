@@ -6,7 +6,6 @@ import shlex
 
 from tests.end_to_end import admin
 from tests.end_to_end.mirror.cutover.suite import scenario
-from tests.end_to_end.mirror.replication_cases.clusters import client_properties
 from tests.support import mirrorpid
 
 
@@ -74,9 +73,6 @@ def commands_show_their_plan_and_ask(drill):
 
 @scenario()
 def commands_take_a_configuration_file_and_print_json(drill):
-    def cluster(site):
-        return {"bootstrap_servers": site.servers.split(","), "client": client_properties("mirror")}
-
     def call(name, *options):
         words = [name, "--config", file, "--mirror", "standby", "--format", "json", *options]
         command = drill.finish(drill.spawn(mirrorpid.program(), *words))
@@ -84,11 +80,7 @@ def commands_take_a_configuration_file_and_print_json(drill):
             drill.assertIsInstance(json.loads(line), dict)
         return command.json()
 
-    mirror = {"name": "standby", "source": cluster(drill.a), "topics": [drill.topic], "groups": [drill.group]}
-    mirrors = [mirror | {"name": "other", "topics": ["other"]}, mirror | {"group": drill.mirror_group}]
-    mirrors[1]["accept"] = ["group_active"]
-    file = drill.directory / "mirrorpid.yaml"
-    file.write_text(json.dumps({"version": 1, "destination": cluster(drill.b), "mirrors": mirrors}))
+    file = drill.file({"name": "other", "topics": ["other"]}, {"group": drill.mirror_group, "accept": ["group_active"]})
     drill.mirrored()
     drill.assertTrue(call("status")["ready"])
     drill.write()
