@@ -8,16 +8,12 @@ from tests.end_to_end.mirror.replication_cases import logs
 from tests.support import kafka_batch
 
 
-def topic_record(drill):
-    return json.loads({record.key: record.value for record in drill.b.read("__mirrorpid_topics")}[drill.topic.encode()])
-
-
 def adopted(drill):
     """Creates a copy whose topic record is younger than its records, as after an upgrade from 480e56f."""
     drill.mirrored()
     drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), None)])
     drill.once()
-    drill.assertTrue(topic_record(drill)["adopted"])
+    drill.assertTrue(drill.b.topic_record(drill.topic)["adopted"])
 
 
 def mirrored_with_sibling(drill):
@@ -35,8 +31,13 @@ def hide(drill, site, topic):
     site.create_topic(f"after-{drill.topic}")  # a broker that knows it has the ACLs too
 
 
+def differing_offsets(drill):
+    (mirror,) = drill.report("verify", exit_code=3).json()["mirrors"]
+    return [example["offset"] for row in mirror["partitions"] for example in row["examples"]]
+
+
 def assert_fails_over_at(drill, offsets, exit_code=0):
-    (topic,) = drill.call("failover", "--format", "json", exit_code=exit_code).json()["topics"]
+    (topic,) = drill.report("failover", exit_code=exit_code).json()["topics"]
     drill.assertEqual([row["end_offset"] for row in topic["partitions"]], offsets)
 
 
@@ -63,8 +64,9 @@ def a_hidden_source_is_neither_ready_nor_promoted_nor_reversed(drill):
 
 @scenario(long=True)
 def failover_names_a_hidden_copy_and_moves_the_others(drill):
-    hide(drill, drill.b, mirrored_with_sibling(drill))
-    drill.assertRegex(drill.call("failover", exit_code=1).text(), "sibling.*may not be described")
+    sibling = mirrored_with_sibling(drill)
+    hide(drill, drill.b, sibling)
+    drill.assertEqual(drill.report("failover", exit_code=1).subjects("missing"), {sibling})
     drill.assert_failed_over()
 
 
@@ -79,11 +81,12 @@ def reverse_looks_past_the_holes_of_a_compacted_log_for_a_difference(drill):
     last = drill.b.produce(drill.topic, [(b"last", b"")])
     drill.wait(lambda: drill.b.read(drill.topic)[-1].offset == last, "the abort marker")
     # With the cutover at A's end, B looks as if it was truncated and has grown again.
-    record = topic_record(drill)
+    record = drill.b.topic_record(drill.topic)
     record["cutover"]["offsets"] = drill.a.ends(drill.topic)
     drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), json.dumps(record).encode())])
     drill.turn()
-    drill.assertIn("diverged from offset 5", drill.call("reverse", exit_code=3).output())
+    (topic,) = drill.report("reverse", exit_code=3).json()["topics"]
+    drill.assertEqual(topic["partitions"][0]["diverged"]["from"], 5)
 
 
 @scenario("delete", long=["compact"])
@@ -108,9 +111,9 @@ def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
     lost = drill.a.append(drill.topic, kafka_batch.build([(b"key", b"lost")], timestamp=1))
     drill.call("failover")
     drill.b.produce(drill.topic, [(b"key", b"later")])
-    drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
+    drill.assertEqual(differing_offsets(drill), [lost])
     drill.assertEqual(drill.b.delete_records(drill.topic, lost + 1), 0)
-    drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
+    drill.assertEqual(differing_offsets(drill), [0, lost])
 
 
 @scenario(long=True)
@@ -130,7 +133,8 @@ def failover_with_an_offline_partition_seals_the_others_once(drill):
         offset = drill.b.produce(drill.topic, [(b"application", b"")])
     finally:
         drill.b.start(3)
-    drill.assertIn("unfinished", drill.call("verify", exit_code=3).output())
+    drill.assertEqual(drill.b.state(drill.topic), "committed")
+    drill.call("verify", exit_code=3)
     assert_fails_over_at(drill, drill.a.ends(drill.topic))
     drill.assertEqual(drill.b.ends(drill.topic)[0], offset + 1)
 
@@ -142,16 +146,19 @@ def failover_reports_no_lag_for_a_copy_whose_source_was_recreated(drill):
     drill.create()
     drill.write()
     drill.call("mirror", "--once", exit_code=1)
-    output = drill.call("failover", "--dry-run").output()
-    drill.assertRegex(output, "had stopped.*recreated")
-    drill.assertNotRegex(output, "lag 0|delete it")
+    plan = drill.report("failover", "--dry-run")
+    drill.assertEqual(plan.subjects("blocked"), {f"{drill.topic}-{partition}" for partition in range(2)})
+    drill.assertEqual({row["lag"] for row in plan.json()["topics"][0]["partitions"]}, {None})
+    # The mirror's remedy would delete the only copy of the former topic.
+    drill.assertEqual({one["remedy"] for one in plan.json()["findings"] if one["code"] == "blocked"}, {""})
 
 
 @scenario(long=True)
 def the_copy_of_a_deleted_topic_is_named_and_left_out(drill):
     deleted = mirrored_with_sibling(drill)
     drill.a.delete_topic(deleted)
-    drill.assertIn(f"{deleted} is left out", drill.call("promote").output())
+    drill.assertEqual(drill.report("promote").subjects("source_deleted"), {deleted})
     drill.turn()
-    drill.assertIn(f"{deleted} is left out", drill.call("reverse").output())
+    drill.assertEqual(drill.report("reverse").subjects("not_reversed"), {deleted})
+    drill.assertEqual(drill.a.leaders(deleted), {})
     drill.assertEqual(drill.a.state(drill.topic), "mirroring")

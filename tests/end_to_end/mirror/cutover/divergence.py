@@ -139,7 +139,7 @@ def promote_does_not_confirm_a_lossy_failover_from_a_source_that_is(drill, condi
     if condition == "fenced":
         admin.alter_configs(drill.a, drill.topic, {"max.message.bytes": 0})
     with drill.unchanged():
-        drill.assertIn("reverse", drill.call("promote", exit_code=3).output())
+        drill.assert_finds(drill.report("promote", exit_code=3), "promoted")
 
 
 @scenario(long=True)
@@ -149,4 +149,6 @@ def a_copy_that_lost_its_first_records_is_not_promoted(drill):
     drill.once()
     drill.assertEqual(drill.b.delete_records(drill.topic, 3), 0)
     with drill.unchanged():
-        drill.assertNotIn("fence", drill.call("promote", exit_code=3).steps())
+        refused = drill.report("promote", exit_code=3)
+    drill.assertEqual(refused.subjects("records_deleted"), {f"{drill.topic}-0"})
+    drill.assertIsNone(refused.json()["writes_blocked_ms"])

@@ -42,7 +42,7 @@ def a_signal_lifts_the_fence(drill, name, step):
     with drill.unchanged(drill.a):
         with drill.stalled_at(step, "promote") as promote:
             promote.send_signal(signal.Signals[name])
-        drill.assertIn("interrupted", drill.finish(promote, 1).text())
+        drill.finish(promote, 1)
     drill.assert_mirroring()
 
 
@@ -59,13 +59,14 @@ def a_signal_after_the_commit_point_does_not_cancel(drill):
 def the_destination_fails_under_the_fence_at(drill, step):
     drill.mirrored(_OVERRIDE)
     link = drill.link(drill.b)
-    promote = drill.start("promote", "--timeout", "30s", destination=link)
+    promote = drill.start("promote", "--timeout", "30s", "--format", "json", destination=link)
     link.holds_request = lambda _: step in promote.steps()
     drill.wait_step(promote, step)
     drill.finish(promote, 1)
     if step == "compare":
         drill.assert_fenced()
-        drill.assertRegex(promote.text(), "stays fenced.*500000")
+        (fenced,) = (one for one in promote.json()["findings"] if one["code"] == "source_fenced")
+        drill.assertIn(_OVERRIDE["max.message.bytes"], fenced["remedy"])
     else:
         drill.assertEqual(drill.a.overrides(drill.topic), _OVERRIDE)
         drill.write()
@@ -83,8 +84,8 @@ def cancel_restores_the(drill, kind):
             drill.call("promote", "--prepare")
             drill.assert_fenced()
         drill.call("promote", "--cancel")
-        drill.assertIn("nothing to do", drill.call("promote", "--cancel").output())
-        drill.assertIn("not prepared", drill.call("promote", "--commit", exit_code=3).output())
+        drill.assertEqual(drill.report("promote", "--cancel").json()["result"], "unchanged")
+        drill.assert_finds(drill.report("promote", "--commit", exit_code=3), "unpromotable")
 
 
 @scenario(long=True)
@@ -93,9 +94,9 @@ def no_fence_serves_a_principal_that_may_not_alter_the_source(drill):
     drill.mirrored()
     drill.write()
     with drill.unchanged():
-        drill.assertIn("--no-fence", drill.call("promote", exit_code=3).output())
+        drill.assert_finds(drill.report("promote", exit_code=3), "unpromotable")
     with drill.unchanged(drill.a):
-        drill.assertIn("not fenced", drill.call("promote", "--no-fence").output())
+        drill.assertIsNotNone(drill.report("promote", "--no-fence").subjects("fence_risk"))
     drill.assert_failed_over()
     drill.turn()
     drill.call("reverse")

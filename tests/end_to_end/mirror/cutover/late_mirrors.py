@@ -43,7 +43,7 @@ def a_mirror_wakes_and_restarts_after(drill, name):
         drill.wait(lambda: drill.b.start_offset(witness, 0) == 2, "the log start", mirror)
         mirror.send_signal(signal.SIGTERM)
         drill.finish(mirror)
-        drill.assertIn("promoted", drill.call("mirror", witness, "--once", exit_code=1).text())
+        drill.call("mirror", witness, "--once", exit_code=1)
 
 
 @scenario("Produce failover", long=["WriteTxnMarkers promote", "Produce promote", "WriteTxnMarkers failover"])

@@ -11,14 +11,14 @@ def only_its_owner_commits_or_lifts_a_fence_set_by_the(drill, user):
     other = {"group": f"{drill.mirror_group}-other"}
 
     def promote_other(*options, exit_code=0):
-        return drill.call("promote", "--prefix", _PREFIX, *options, exit_code=exit_code, **other)
+        return drill.report("promote", "--prefix", _PREFIX, *options, exit_code=exit_code, **other)
 
     drill.source_user = user
     drill.mirrored()
     drill.call("mirror", "--once", "--prefix", _PREFIX, **other)
     with drill.unchanged():
         promote_other("--prepare")
-        drill.assertIn("a promotion to another cluster", drill.call("promote", exit_code=3).output())
+        drill.assert_finds(drill.report("promote", exit_code=3), "source_fenced")
         drill.call("promote", "--cancel")
         drill.assert_fenced()
         promote_other("--cancel")
@@ -32,7 +32,7 @@ def only_its_owner_commits_or_lifts_a_fence_set_by_the(drill, user):
     victim.kill()
     drill.call("promote")
     with drill.unchanged():
-        drill.assertIn("stays fenced", promote_other("--cancel").text())
+        drill.assert_finds(promote_other("--cancel"), "source_fenced")
         promote_other(exit_code=3)
     drill.assert_promoted()
 
@@ -43,7 +43,7 @@ def the_middle_of_a_chain_is_not_promoted_from(drill):
     drill.turn()
     drill.call("mirror", "--once", "--prefix", _PREFIX)
     with drill.unchanged():
-        drill.assertIn("itself a copy", drill.call("promote", "--prefix", _PREFIX, exit_code=3).output())
+        drill.assert_finds(drill.report("promote", "--prefix", _PREFIX, exit_code=3), "source_is_copy")
     drill.assertEqual(drill.a.state(_PREFIX + drill.topic), "mirroring")
 
 
@@ -60,9 +60,10 @@ def recopy_does_not_delete_a_topic_that_is_still_in_use(drill):
     drill.turn()
     link = drill.link(drill.a)
     link.holds_request = write_first  # so the log has grown whenever the command looks
-    refused = drill.call("reverse", "--recopy", destination=link, exit_code=3)
-    drill.assertIn("producers still write", refused.output())
+    drill.assert_finds(drill.report("reverse", "--recopy", destination=link, exit_code=3), "irreversible")
     admin.subscribe(drill.a, drill.group, drill.topic, [0, 1])
-    drill.assertRegex(drill.call("reverse", "--recopy", exit_code=3).output(), f"still read.*{drill.group}")
+    refused = drill.report("reverse", "--recopy", exit_code=3)
+    (finding,) = (one for one in refused.json()["findings"] if one["code"] == "irreversible")
+    drill.assertIn(drill.group, finding["message"])
     drill.assert_not_recopied()
     drill.assert_writable(drill.a)

@@ -4,6 +4,7 @@ from tests.end_to_end import admin
 from tests.end_to_end.mirror.cutover.site import TRANSACTIONAL_ID
 from tests.end_to_end.mirror.cutover.suite import scenario
 from tests.end_to_end.secured import ALLOW, DENY, READ, TOPIC, WRITE
+from tests.support.findings import full_text
 
 _TWO_PHASE_COMMIT = 15  # an operation
 
@@ -17,7 +18,8 @@ def an_acl_that_the_destination_does_not_know_is_skipped_and_named_by(drill, nam
     for operation in (WRITE, _TWO_PHASE_COMMIT):
         drill.a.add_acl(TRANSACTIONAL_ID, transactional_id, writer, "*", operation, ALLOW)
     drill.mirrored()
-    drill.assertIn("TwoPhaseCommit", drill.call(name).text())
+    skipped = [one for one in drill.report(name).json()["findings"] if one["code"] == "acls"]
+    drill.assertIn("TwoPhaseCommit", full_text(skipped))
     drill.assert_failed_over()
     drill.assertEqual(drill.b.acls(transactional_id), {(writer, "*", WRITE, ALLOW)})
 
