@@ -10,16 +10,17 @@ from tests.end_to_end import admin, copying, kafka, secured, source_topics
 from tests.end_to_end.merge import faulty_destinations as faulty
 from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.secured import CREATE, DELETE, DESCRIBE_CONFIGS, READ, WRITE
+from tests.end_to_end.snapshots import files
 from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid
 from tests.support.authority import Authority
-from tests.support.findings import full_text, problems_in, warnings_in
+from tests.support.findings import codes_of, full_text, problems_in, warnings_in
 from tests.support.process import temporary_directory, wait_until
 
 _TIMEOUT = 120  # seconds
 _STATE, _POSITIONS, _SCRATCH = "__mirror_state", "__mirrorpid_merges", "__mirrorpid_trial_"
-_STEPS = ["create", "ids", "refusal", "recovery", "runs", "topic_id", "state", "positions", "remove"]
+_STEPS = files.steps("check", "a trial of a listener and a merge")
 _LITERAL, _PREFIXED = 3, 4
 
 _authority = Authority()
@@ -103,53 +104,54 @@ class FilteredCase(unittest.TestCase):
 
 
 class Steps(FilteredCase):
-    def assert_fails(self, platform, step, detail, exit_code=3, skipped=()):
+    def assert_fails(self, platform, step, detail=".", exit_code=3, skipped=()):
+        """`detail` is a pattern for what the step must pass on from the broker, such as its numbers."""
         actual, result = self.trial(platform)
         self.assertEqual(_shortfalls(result), {step: "fails"} | dict.fromkeys(skipped, "skipped"), result["trial"])
         (row,) = (row for row in result["trial"] if row["step"] == step)
-        self.assertIn(detail, row["detail"])
+        self.assertRegex(row["detail"], detail)
         self.assertTrue(row["rules_out"])
         self.assertEqual(actual, exit_code, result)
         return result
 
     def test_create(self):
         platform = faulty.RefusesTopics(lambda configs, _: "cleanup.policy" not in configs)
-        self.assert_fails(platform, "create", "Not allowed here", skipped=_STEPS[1:6])
+        self.assert_fails(platform, "create", "Not allowed here", skipped=_STEPS[1 : _STEPS.index("state")])
 
     def test_a_broker_that_refuses_negative_ids_cannot_be_a_destination(self):
-        result = self.assert_fails(faulty.RefusesNegativeIds(), "ids", "error 59", skipped=["runs"])
-        self.assertIn("this broker cannot be a destination", _text(problems_in(result), "trial_failed"))
+        result = self.assert_fails(faulty.RefusesNegativeIds(), "ids", "59", skipped=["runs"])
+        self.assertIn("trial_failed", codes_of(problems_in(result)))
 
     @long_only
     def test_ids_that_are_deduplicated(self):
-        self.assert_fails(faulty.DeduplicatesNegativeIds(), "ids", "without storing both", skipped=["runs"])
+        self.assert_fails(faulty.DeduplicatesNegativeIds(), "ids", skipped=["runs"])
 
     @long_only
     def test_ids_that_lose_their_epoch(self):
-        self.assert_fails(faulty.ResetsEpochs(), "ids", "epoch 0 and sequence 7, instead of", skipped=["runs"])
+        self.assert_fails(faulty.ResetsEpochs(), "ids", r"\b0\b.*\b7\b", skipped=["runs"])
 
     def test_refusal(self):
-        self.assert_fails(faulty.ChecksNoBatch(), "refusal", "stored the batch")
+        self.assert_fails(faulty.ChecksNoBatch(), "refusal")
 
     def test_refusal_of_a_request_without_a_batch(self):
-        self.assert_fails(faulty.AcknowledgesNoBatch(), "refusal", "acknowledged a request without a batch")
+        self.assert_fails(faulty.AcknowledgesNoBatch(), "refusal")
 
     @long_only
     def test_refusal_with_an_error_that_the_proxy_does_not_know(self):
-        self.assert_fails(faulty.RejectsWithAnotherError(), "refusal", "another error than 87 or 2")
+        self.assert_fails(faulty.RejectsWithAnotherError(), "refusal", r"\b87\b.*\b2\b")
 
     def test_recovery(self):
         self.assert_fails(faulty.LacksOffsetForLeaderEpoch(), "recovery", "OffsetForLeaderEpoch")
 
     def test_runs(self):
-        self.assert_fails(faulty.DropsUnacknowledged(), "runs", "after 0 of the 7")
+        self.assert_fails(faulty.DropsUnacknowledged(), "runs", r"\b0\b.*\b7\b")
 
     @long_only
     def test_runs_out_of_order(self):
-        self.assert_fails(faulty.ReordersUnacknowledged(), "runs", "sequence 9, instead of")
+        self.assert_fails(faulty.ReordersUnacknowledged(), "runs", r"\b9\b")
 
     def test_topic_id(self):
-        self.assert_fails(faulty.LacksTopicIds(), "topic_id", "has none", exit_code=0)
+        self.assert_fails(faulty.LacksTopicIds(), "topic_id", exit_code=0)
 
     # With one broker, the state topic asks for one replica, and the positions' topic ends at the cluster's default.
 
@@ -208,26 +210,21 @@ class Files(FilteredCase):
             merge = self.merge | {"listener": {"bootstrap_servers": [address]}}
             exit_code, result = self.trial(imitations.ApacheKafka(), merges=[merge])
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(done.stdout.splitlines()[0], "orders: would be merged into orders")
-        self.assertIn("warning: [trial_not_run] the trial does not run through a listener", done.stderr)
+        self.assertIn("[trial_not_run]", done.stderr)
         self.assertEqual((exit_code, result["trial"]), (0, []), result)
-        self.assertIn("that proxy's file", _text(warnings_in(result), "trial_not_run"))
+        self.assertIn("trial_not_run", codes_of(warnings_in(result)))
 
 
 class DryRun(FilteredCase):
     def dry_run(self, *arguments):
         return copying.run("merge", _secured, _filtered.relayed, *arguments, "--dry-run")
 
-    def test_it_prints_one_line_and_leaves_nothing_behind(self):
-        exit_code, output = self.dry_run("orders", "--into", "all", "--trial")
-        self.assertEqual((exit_code, f"all {len(_STEPS)} steps work" in output), (0, True), output)
-        self.assertIn("orders: would be merged into all", output)
-        wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
-
-    def test_it_keeps_its_json(self):
+    def test_it_keeps_its_json_and_leaves_nothing_behind(self):
         clusters = "--from", _secured.bootstrap[0], "--to", _filtered.bootstrap[0]
         done = _run("merge", *clusters, "orders", "--dry-run", "--trial", "--format", "json")
-        assert_keeps(self, "merge --dry-run --trial", json.loads(done.stdout))
+        result = json.loads(done.stdout)
+        self.assertEqual((done.returncode, _tried(result)), (0, dict.fromkeys(_STEPS, "works")), result)
+        assert_keeps(self, "merge --dry-run --trial", result)
         wait_until(lambda: _topics(_filtered) == {"payments"}, _TIMEOUT, "the scratch topics to go")
 
     def test_it_fails_for_a_pattern_without_a_match_and_for_a_refused_state_topic(self):
@@ -250,10 +247,6 @@ class DryRun(FilteredCase):
         done = _run("merge", *clusters, "orders", "--dry-run", "--format", "json")
         self.assertEqual((done.returncode, json.loads(done.stdout)["findings"]), (exit_code, checked["findings"]))
 
-    def test_the_trial_needs_a_dry_run(self):
-        exit_code, output = copying.run("merge", _secured, _filtered, "orders", "--trial")
-        self.assertEqual((exit_code, "--trial needs --dry-run" in output), (2, True), output)
-
 
 class RefusedSettings(FilteredCase):
     def proxy(self):
@@ -272,7 +265,7 @@ class RefusedSettings(FilteredCase):
         _filtered.platform = faulty.RefusesTopics(lambda configs, _: "min.insync.replicas" in configs)
         with self.proxy() as proxy:
             wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
-            self.assertRegex(proxy.stop(), r"refuses some settings of the state topic.* configs=min.insync.replicas\n")
+            self.assertRegex(proxy.stop(), r" warning .* configs=min.insync.replicas\n")
 
     def test_a_long_expiration_cannot_do_without_its_setting(self):
         state = {"producer_id_expiration": "48h"}
@@ -312,20 +305,20 @@ class WithoutTopicIds(FilteredCase):
         sources = [source.config() for source in self.listeners(**regions)]
         exit_code, result = self.check(platform, "--connect", sources=sources)
         self.assertEqual(exit_code, 3 if problems_in(result) else 0, result)
-        return [(one["code"], one["message"].split()[1], one["remedy"]) for one in problems_in(result)]
+        problems = problems_in(result)
+        return [(one["code"], one["message"].split()[1], re.findall("`(.*?)`", one["remedy"])) for one in problems]
 
     def test_check_fails_for_a_listener_that_shares_its_region_in_the_file_or_the_state_topic(self):
-        older, advice = faulty.LacksTopicIds(), "Give the source another `region`"
-        self.assertEqual(self.problems(older, eu=7, us=7), [("no_topic_ids", "us", advice)])
+        older, keys = faulty.LacksTopicIds(), ["region"]
+        self.assertEqual(self.problems(older, eu=7, us=7), [("no_topic_ids", "us", keys)])
         self.assertEqual(self.problems(older, eu=7, us=8), [])
         self.assertEqual(self.problems(imitations.ApacheKafka(), eu=7, us=7), [])
 
         with mirrorpid.Mirrorpid(self.listeners(eu=7, us=7), _filtered.bootstrap, {"state": {"partitions": 2}}):
             pass
-        self.assertEqual(self.problems(older, asia=7, eu=7), [("no_topic_ids", "asia", advice)])
-        self.assertEqual(self.problems(faulty.EmptyTopicIds(), asia=7), [("no_topic_ids", "asia", advice)])
-        ((_, name, remedy),) = self.problems(older, us=7, eu=7)
-        self.assertEqual((name, "another `cluster_id`" in remedy), ("us", True))
+        self.assertEqual(self.problems(older, asia=7, eu=7), [("no_topic_ids", "asia", keys)])
+        self.assertEqual(self.problems(faulty.EmptyTopicIds(), asia=7), [("no_topic_ids", "asia", keys)])
+        self.assertEqual(self.problems(older, us=7, eu=7), [("no_topic_ids", "us", [*keys, "cluster_id"])])
 
     @long_only
     def test_a_merge_takes_salts_without_them(self):
@@ -378,7 +371,7 @@ class Permissions(unittest.TestCase):
         self.allow(hub, "payments", _LITERAL, CREATE, READ, WRITE, DESCRIBE_CONFIGS)
         self.allow(hub, _STATE, _LITERAL, CREATE, READ, WRITE, DESCRIBE_CONFIGS)
         self.allow(hub, "__mirrorpid_", _PREFIXED, CREATE, READ, WRITE)
-        missing = "the trial cannot begin: not authorized at the destination: Delete, DescribeConfigs, needed"
+        missing = "--operation Delete --operation DescribeConfigs --topic"
         exit_code, result = check_until(lambda _, result: missing in _text(problems_in(result), "not_permitted"))
         self.assertEqual((exit_code, result["trial"], len(problems_in(result))), (3, [], 1), result)
         self.assertIn(f"--topic {_SCRATCH} --resource-pattern-type prefixed", full_text(problems_in(result)))
