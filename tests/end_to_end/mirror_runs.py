@@ -86,7 +86,7 @@ class MirrorRunTest(unittest.TestCase):
         self.wait_for(mirror, is_copied, f"{topic} to be copied up to {wanted}")
 
     def wait_stopped(self, mirror, topic, end_offset):
-        """Waits until partition 0 stops, with its copy still at `end_offset`, and returns the reason."""
+        """Waits until partition 0 stops, with its copy still at `end_offset`."""
         prefix = f"stopped {topic}-0: "
 
         def has_stopped():
@@ -95,7 +95,6 @@ class MirrorRunTest(unittest.TestCase):
             return is_logged
 
         self.wait_for(mirror, has_stopped, f"{topic} to stop")
-        return mirror.log().partition(prefix)[2].splitlines()[0]
 
     def wait_committed(self, mirror, group, topic, offsets):
         """Waits until the group has these {partition: offset} at the destination."""

@@ -98,7 +98,7 @@ class Checklist(guide_sites.GuideCase):
         write(self.us, "lost-1", numbered("unmerged", 7))
         self.run_with_flags(1, "merge", "us", "lost-.*", "--once")
         self.us.delete_topic("lost-1")
-        self.assertIn("The 7 offsets", self.run_with_flags(1, "merge", "us", "lost-.*", "--once"))
+        self.assertRegex(self.run_with_flags(1, "merge", "us", "lost-.*", "--once"), r" 7 .*code=records_deleted")
         self.write_file(merges=[self.job("us", "lost-.*")])
         for command in ("status", "verify"):
             self.assertEqual(codes(self.report(3, command)), [("records_deleted", "lost-1")])

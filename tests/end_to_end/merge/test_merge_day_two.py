@@ -67,13 +67,15 @@ class DayTwo(unittest.TestCase):
         file = self.hub_file(eu)
         service = file.serve()
         wait_until(file.status, TIMEOUT, "the admin endpoint")
-        self.assertNotIn("Start the merge", file.attempt("status").stdout)
+        (status,) = json.loads(file.attempt("status", "--format", "json").stdout)["merges"]
+        self.assertIn(status["topics"][0]["state"], ("starting", "running"))
         self.wait_for_records("orders", 5)
 
         planned = self.hub_file(eu, us)
-        self.assertRegex(planned.run("check", "--connect"), "merge us: would grow topic orders from 3 to 12 .*UNDONE")
-        changes = [(one["change"], one["settings"]) for one in planned.report("check", "--connect")["plan"]]
-        self.assertEqual(changes, [("grow", {}), ("alter", {"retention.ms": "1209600000"})])
+        plan = planned.report("check", "--connect")["plan"]
+        changes = [(one["merge"], one["change"], one["settings"]) for one in plan]
+        self.assertEqual(changes, [("us", "grow", {}), ("us", "alter", {"retention.ms": "1209600000"})])
+        self.assertEqual((plan[0]["partitions"], plan[0]["irreversible"]), (12, True))
         self.assertEqual(len(self.hub.leaders("orders")), 3)
         file.settings["merges"].append(us)
         file.reload()
@@ -83,7 +85,7 @@ class DayTwo(unittest.TestCase):
 
         us["paused"] = ["orders"]
         file.reload()
-        file.wait_for("status", text="the topic is paused")
+        file.wait_for("status", text="[paused]")
         wait_until(lambda: "merge ended" in service.log(), TIMEOUT, "the former merge to end")
         US.write("orders", b"waiting")
         (topic,) = file.report("status", "--merge", "us")["merges"][0]["topics"]
@@ -97,14 +99,14 @@ class DayTwo(unittest.TestCase):
         joined, salted = file.report("decode", "orders:0@3", "orders:0@6")
         self.assertEqual((joined["source"], joined["producer"], joined["original"]), ("eu", "7", "orders:0@3"))
         self.assertEqual((salted["source"], salted["producer"], salted["salted"]), ("us", "7", True))
-        self.assertIn("source us", file.run("decode", "orders:0@99", "orders:0@6", exit_code=1))
+        self.assertEqual(file.report("decode", "orders:0@99", "orders:0@6", exit_code=1)[-1], salted)
 
         repeat = ("position", "set", "--merge", "eu", "orders:0@3")
         self.assertIn("[members]", file.run(*repeat, "--yes", exit_code=PROBLEM))
         file.run("position", "set", "orders:0@3", exit_code=2)
         self.assertEqual(service.terminate(), 0)
-        self.assertIn("repeats up to 2 records", file.run(*repeat, exit_code=1))  # nobody confirms
-        file.run(*repeat, "--yes")
+        file.run(*repeat, exit_code=1)  # nobody confirms
+        self.assertEqual([one["repeated"] for one in file.report(*repeat, "--yes")["partitions"]], [2])
         file.serve()
         self.wait_for_records("orders", 13)
 
@@ -113,7 +115,8 @@ class DayTwo(unittest.TestCase):
         file.settings["merges"].remove(us)
         file.reload()
         file.wait_for("status")
-        self.assertIn("source us, producer 7, with a salt", file.run("decode", "orders:0@6"))
+        (retired,) = file.report("decode", "orders:0@6")
+        self.assertEqual((retired["source"], retired["producer"], retired["salted"]), ("us", "7", True))
 
     def test_a_script_gets_a_summary_and_a_command_line_gets_its_missing_option_and_its_remedy(self):
         EU.create_topic("clicks")
@@ -124,7 +127,7 @@ class DayTwo(unittest.TestCase):
         self.assertEqual((summary["ok"], summary["records"], summary["topics"][0]["topic"]), (True, 2, "clicks"))
         for command in ("status", "verify"):
             code, output = copying.run(command, EU, self.hub, "clicks")
-            self.assertEqual((code, "add --merged --source-id eu" in output), (2, True), output)
+            self.assertEqual((code, "--merged --source-id eu" in output), (2, True), output)
 
         EU.write("clicks", b"lost", b"3")
         EU.delete_records("clicks", 3)

@@ -98,7 +98,8 @@ class Crashes(sites.SitesCase):
     def test_once_fails_at_a_new_doubt(self):
         merge = self.crash("doubted")
         HUB.delete_records("doubted", 20, partition=1)
-        self.assertIn("stored twice", merge.once(exit_code=1))
+        merge.once(exit_code=1)
+        self.assertIn("doubts", merge.codes())
         self.assertEqual(merging.end_sum(HUB, "doubted"), 30)
         merge.once()
 

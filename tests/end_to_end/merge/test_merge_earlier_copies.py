@@ -52,7 +52,7 @@ class EarlierCopies(guide_sites.GuideCase):
                 write(cluster, "quiet", numbered(day, 20), timestamps=[day] * 20)
         self.assertEqual(self.hub.delete_records("quiet", self.hub.end_offset("quiet", 0) // 2), 0)
         write(self.eu, "quiet", numbered("today", 5), timestamps=[now] * 5)
-        self.assert_waits("equal its own: 140, up to its offset 279")
+        self.assert_waits(r"\b140\b.*\b279\b")
         self.assert_adds("continue", numbered("today", 5))
 
     def test_after_a_return_to_another_tool_verify_names_the_position(self):
@@ -61,7 +61,7 @@ class EarlierCopies(guide_sites.GuideCase):
         self.run_on(0, "merge")
         write(self.eu, "returned", [*numbered("copied", 10), "later"])
         write(self.hub, "returned", numbered("copied", 10))
-        self.assertRegex(self.run_on(PROBLEM, "verify"), r"(?s)would repeat records.*returned:0@20")
+        self.assertIn("returned:0@20", self.run_on(PROBLEM, "verify"))
         admin.commit(self.eu, self.group(), "returned", {0: 20})
         self.assert_adds("ask", ["later"])
 
@@ -87,7 +87,7 @@ class EarlierCopies(guide_sites.GuideCase):
         write(self.eu, "moved", numbered("order", 100), producer_id=7)
         self.run_on(0, "merge")
         write(self.us, "moved", [*numbered("order", 100), "later"], producer_id=8)
-        self.assert_waits("written by the merge or listener of the source eu", site="us")
+        self.assert_waits(r"\bsource eu\b", site="us")
         self.assert_adds("continue", ["later"], site="us")
 
     def test_another_producer_s_steady_value_gets_both_choices_and_all_arrives_after_none(self):
@@ -95,7 +95,7 @@ class EarlierCopies(guide_sites.GuideCase):
         now = int(time.time()) * 1000
         for cluster in (self.eu, self.hub):
             write(cluster, "steady", ["on"] * 100, timestamps=range(now - 100_000, now, 1000))
-        self.assert_waits("If another tool .* to continue.* If this source was never copied .* to none")
+        self.assert_waits(r"--earlier-copies.*\bcontinue\b.*\bnone\b")
         self.assert_adds("none", ["on"] * 100)
 
     def test_another_cluster_with_the_same_id_and_address_stops_or_the_merge_says_that_it_cannot_tell(self):
@@ -109,14 +109,14 @@ class EarlierCopies(guide_sites.GuideCase):
         admin.coordinator(site, "any")
         self.create("twins", site)
         write(site, "twins", numbered("second", 20), producer_id=7)
-        self.assertRegex(self.run_program(1, *merge).stderr, "another cluster .*--source-id")
+        self.assertRegex(self.run_program(1, *merge).stderr, "--source-id.*code=same_cluster_id")
         self.assertEqual(self.hub.end_offset("twins", 0), 10)
 
         guide_sites.revoke(site, "__consumer_offsets")
         self.write_file(merges=[{"name": "twin", "source": guide_sites.as_user(site), "topics": ["twins"]}])
         for exit_code, *command in ((0, "check", "--connect"), (PROBLEM, "status")):
             done = self.run_program(exit_code, *command, "--config", self.file)
-            self.assertRegex(" ".join((done.stdout + done.stderr).split()), "cannot tell whether .*source_id")
+            self.assertIn("[same_cluster_id]", done.stdout + done.stderr)
 
         self.run_program(0, *merge, "--source-id", "second")
         self.assertEqual(values(self.hub, "twins")[0], numbered("first", 10) + numbered("second", 20))

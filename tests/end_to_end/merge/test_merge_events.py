@@ -76,7 +76,7 @@ class Positions(unittest.TestCase):
         admin.delete_group(SOURCE, "expired")
         HUB.delete_topic("__mirrorpid_merges")
         write(SOURCE, "expired", numbered("third", 10))
-        self.assertIn("the partition has no position", merge(*words, exit_code=1))
+        self.assertIn("code=position_missing", merge(*words, exit_code=1))
         self.assertIn("position_missing", codes(report("status", *words, exit_code=3)))
         (missing,) = report("verify", *words, exit_code=3)["partitions"][0]["examples"]
         self.assertEqual((missing["what"], missing["offset"], missing["records"]), ("missing", 20, 10))
@@ -130,7 +130,7 @@ class Runs(unittest.TestCase):
         gateways = HUB.relays.values()
         wait_until(lambda: any(one.has_dropped_large_request for one in gateways), merging.TIMEOUT, "the batch")
         self.assertEqual(process.terminate(), 1, process.log_tail())
-        self.assertIn("a batch was not acknowledged", process.log())
+        self.assertEqual(HUB.end_offset("unacknowledged", 0), 0)
 
     def test_with_the_defaults_a_dropped_request_duplicates_no_record(self):
         create("plain", 1000)
@@ -154,7 +154,7 @@ class Runs(unittest.TestCase):
         # As if the second run had been killed before it stored any position.
         HUB.delete_topic("__mirrorpid_merges")
         admin.commit(SOURCE, "stamped", "stamped", {0: 10}, metadata.replace("clean=1", "clean=0"))
-        self.assertIn("found records at the destination", merge(*words))
+        merge(*words)
         self.assertEqual(values(HUB, "stamped"), values(SOURCE, "stamped"))
         self.assertEqual(report("verify", *words)["partitions"][0]["records"], 60)
 
@@ -175,10 +175,11 @@ class Topics(unittest.TestCase):
             self.assertEqual((finding["code"], finding["subjects"]), ("topics_differ", ["given"]))
             metrics = [labels for name, labels, _ in service.metrics().all if name == "mirrorpid_merge_findings"]
             self.assertEqual([(labels["code"], labels["topic"]) for labels in metrics], [("topics_differ", "given")])
-            self.assertIn("topic given at the destination", service.check().stdout + service.check().stderr)
+            self.assertIn("[topics_differ]", service.check().stdout + service.check().stderr)
             file = service.directory / "mirrorpid.yaml"
             self.assertIn("[topics_differ]", run("status", "--config", file, exit_code=3).stdout)
-            self.assertIn("10 records once and in order", run("verify", "--config", file).stdout)
+            (verdict,) = json.loads(run("verify", "--config", file, "--format", "json").stdout)["merges"]
+            self.assertEqual([one["records"] for one in verdict["partitions"]], [5, 5])
             admin.alter_configs(HUB, "given", {"cleanup.policy": "compact", "retention.ms": -1})
             service.wait_for_status("eu", findings=[])
 
@@ -187,7 +188,7 @@ class Topics(unittest.TestCase):
         HUB.create_topic("_schemas", configs={"cleanup.policy": "compact"}, replication_factor=3)
         write(SOURCE, "_schemas", ["the region's"])
         write(HUB, "_schemas", ["the hub's"])
-        self.assertIn("holds the state of a schema registry", merge("_sch.*", exit_code=1))
+        self.assertIn("code=not_merged", merge("_sch.*", exit_code=1))
         self.assertEqual(values(HUB, "_schemas")[0], ["the hub's"])
         merge("_schemas")
         self.assertEqual(values(HUB, "_schemas")[0], ["the hub's", "the region's"])

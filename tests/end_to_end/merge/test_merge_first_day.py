@@ -100,8 +100,8 @@ class FirstDay(unittest.TestCase):
             merge = {"name": name, "source": {"bootstrap_servers": site.bootstrap}, "topics": ["_.*"]}
             merges.append(merge | {"accept": ["shared_keys"]})
         file = File(json.dumps({"version": 1, "destination": {"bootstrap_servers": HUB.bootstrap}, "merges": merges}))
-        output = file.run("check", "--connect", exit_code=PROBLEM)
-        self.assertEqual(output.count("topic _schemas holds the state of a schema registry"), 2, output)
+        refused = [(one["merge"], one["code"], one["topic"]) for one in problems_in(file.check(PROBLEM))]
+        self.assertEqual(refused, [("eu", "not_merged", "_schemas"), ("us", "not_merged", "_schemas")])
         self.serve(file)
         wait_until(lambda: stored("_plain") == 10, TIMEOUT, "the other topic")
         self.assertIn("not_merged", file.run("status", "--format", "json", exit_code=PROBLEM))
@@ -141,8 +141,9 @@ class FirstDay(unittest.TestCase):
         file, subjects = File.of_merge("shop.*"), REGISTRIES["hub"].get("subjects")
 
         output = file.run("check", "--connect", exit_code=PROBLEM)
-        self.assertIn("tried the first waiting records of 6 of 7 topics. Others can still make it wait", output)
-        named = {problem["topic"] for problem in problems_in(file.check(PROBLEM))}
+        report = file.check(PROBLEM)
+        self.assertEqual([(one["tried"], one["topics"]) for one in report["rehearsals"]], [(6, 7)])
+        named = {problem["topic"] for problem in problems_in(report)}
         self.assertEqual(named, {"shop.clicks", "shop.counts", "shop.totals", "shop_events"})
         self.assertEqual(REGISTRIES["hub"].get("subjects"), subjects)
         file.append("".join(line for line in output.splitlines(keepends=True) if line.startswith("    ")))
@@ -152,7 +153,7 @@ class FirstDay(unittest.TestCase):
         self.assertEqual(problem["topic"], "shop.totals")
         self.assertIn("ignore_schemas", json.dumps(problem))
         file = File(file.path.read_text().replace("ignore_schemas: [", "ignore_schemas: ['shop.totals-value', "))
-        self.assertIn("no problems", file.run("check", "--connect"))
+        self.assertEqual(file.check()["findings"], [])
 
         process = self.serve(file)
         wait_until(lambda: all(stored(topic) == 20 for topic in (*written, *unchanged)), TIMEOUT, "all topics")
@@ -162,7 +163,7 @@ class FirstDay(unittest.TestCase):
         for topic, records in unchanged.items():
             copies = [(one.key, one.value) for batch in read_batches(HUB, topic)[0] for one in batch.read_records()]
             self.assertEqual(copies, records)
-        self.assertIn("no problems", file.run("check", "--connect"))
+        self.assertEqual(file.check()["findings"], [])
 
     def test_ids_of_eight_bytes_are_named_with_the_settings_of_the_converter(self):
         self.write_orders("changes")
@@ -171,7 +172,7 @@ class FirstDay(unittest.TestCase):
         write_values(EU, "changes", [bytes(5) + avro[1:]])  # as Apicurio's converter frames it by default
         report = File.of_merge("changes").check(PROBLEM)
         (problem,) = problems_in(report)
-        self.assertRegex(full_text([problem]), "eight bytes.*as-confluent=true.*use-id=contentId")
+        self.assertRegex(full_text([problem]), "as-confluent=true.*use-id=contentId")
         self.assertEqual(report["rehearsals"][0]["ignore_schemas"], [])
 
     def test_a_history_of_small_batches_gets_a_warning_unless_they_are_joined(self):

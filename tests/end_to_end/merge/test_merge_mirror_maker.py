@@ -129,7 +129,7 @@ class Replacement(unittest.TestCase):
         into = ("--into", prefix + "{topic}") if prefix else ()
         merge = Merge(self.site, self.hub, PATTERN, *into, "--accept", "topics_differ")  # the copies keep less
         with merge.running() as process:
-            wait_until(lambda: "--earlier-copies to continue" in process.log(), merging.TIMEOUT, "the message")
+            wait_until(lambda: "code=position_missing" in process.log(), merging.TIMEOUT, "the message")
             with self.subTest("status, while the merge creates its own topics"):
                 self.assertIn("position_missing", merge.codes(PROBLEM))
             wait_until(lambda: process.log().count(" waiting shop-") >= len(FILLED), merging.TIMEOUT, "all to wait")
@@ -143,7 +143,7 @@ class Replacement(unittest.TestCase):
             self.assertEqual(load.terminate(), 0, load.log_tail())
         merge.once()
         count = sum(self.assert_each_record_once(topic, prefix + topic) for topic in TOPICS)
-        self.assertRegex(merge.verify().splitlines()[-1], rf"^{count} records once and in order")
+        self.assertEqual(sum(records for (records,) in merge.verdicts("records")), count)
 
     def assert_each_record_once(self, topic, copy):
         """Returns the number of records. Expired ones must not return, and only MirrorMaker may copy aborted ones."""

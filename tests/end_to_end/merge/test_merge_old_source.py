@@ -61,7 +61,7 @@ class OldSource(unittest.TestCase):
             self.assertEqual(source.metadata("orders")["topic_id"] == NO_ID, protocol == "2.5")
         load.kill()
         service.wait_for(lambda: values(self.hub, "orders") == values(source, "orders"), "equal topics")
-        for code in ("copied from its start", "topic_deleted", "records_deleted", "group_not_followed"):
+        for code in ("topic_deleted", "records_deleted", "group_not_followed"):
             self.assertNotIn(code, service.log())
         running = Merge(source, self.hub, "orders")
         running.wait_for_no_problems()

@@ -130,13 +130,13 @@ class RestoredRegistry(unittest.TestCase):
             self.write_orders(HUB, "newer", "us")  # the same fields in another order
             self.assertEqual(raw_values(HUB, "newer")[0][0][1:5], lost_id)
             self.merge_orders()
-            wait_for(lambda: "has lost the schema" in process.log(), "the check of the id")
+            wait_for(lambda: "code=registry_changed" in process.log(), "the check of the id")
 
             later = self.merge_orders()
             self.assertEqual(self.orders("read", HUB, "orders", "--offset", 10), later)
             self.assertIn("registry_changed", merge.codes(PROBLEM))
             status = merge.status(PROBLEM)
-            number, since = re.search(r"schema of the id (\d+) after (\S+Z)", " ".join(status.split())).groups()
+            number, since = re.search(r"\[registry_changed\].*?\bid (\d+)\D+(\S+Z)", " ".join(status.split())).groups()
             self.assertEqual(int(number), int.from_bytes(lost_id, "big"))
             self.assertTrue(began <= datetime.datetime.fromisoformat(since).timestamp() <= lost_at, status)
             merge.verify(PROBLEM)
@@ -325,8 +325,8 @@ class JoiningSite(unittest.TestCase):
             wait_for(have_finished, "the three commands")
             for name, process in processes.items():
                 self.assertEqual(process.terminate(), 0, name)
-                self.assertRegex(process.log(), r"no faster than `rate_max`.*bytes_read\W+[1-9]", name)
-            self.assertIn("takes longer than this command waits", " ".join(processes["check"].log().split()))
+                self.assertRegex(process.log(), r"bytes_read\W+[1-9]", name)
+            self.assertIn("[searching]", processes["check"].log())
             for name, passes in (("serve", 2), ("verify", 1)):
                 self.assertGreater(SITE.relays[name].bytes_carried(), passes * self.SECONDS[name] * self.RATE, name)
 

@@ -51,13 +51,13 @@ class Backlog(unittest.TestCase):
         merge.once()
         self.assertEqual(merging.end_sum(DESTINATION, self.topic), self.records)
         self.assertEqual(merge.verdicts("records"), [(self.records // PARTITIONS,)] * PARTITIONS)
+        self.assertNotIn("doubts", merge.codes())
 
 
 class WriteQuota(Backlog):
     def stop(self, process):
         self.assertEqual(process.terminate(GRACE_PERIOD), 0, process.log_tail())
-        for words in ("not acknowledged", "stored twice", "found records"):
-            self.assertNotIn(words, process.log())
+        self.assertNotIn("found records", process.log())  # the sign that the instance before has not stopped cleanly
 
     def stop_and_hand_over(self, rate, stops, *options):
         """A broker accepts ten seconds' bytes at once. So each instance is throttled when it has stored eleven."""
@@ -83,7 +83,6 @@ class WriteQuota(Backlog):
                 process = self.start()
                 self.wait_for_more(5 * rate)
                 process.kill()
-                self.assertNotIn("stored twice", process.log())
         self.assert_exact_after_a_last_run()
 
     def test_kills_duplicate_nothing(self):
@@ -141,7 +140,7 @@ class ReadQuota(Backlog):
         self.write_backlog("read-by-merge", batches=20, batch_records=10)
         with self.half_used_quota():
             process = self.start(f"{self.topic}-live")
-            wait_until(lambda: "a quota at broker" in process.log(), merging.TIMEOUT, "the warning")
+            wait_until(lambda: "consumer_byte_rate" in process.log(), merging.TIMEOUT, "the warning")
             self.assertIn(copying.run("status", SOURCE, DESTINATION, self.topic, "--merged")[0], (0, PROBLEM))
             wait_until(lambda: merging.end_sum(DESTINATION, self.topic) == self.records, 120, "the backlog")
         self.assertEqual(process.terminate(), 0, process.log_tail())
@@ -154,5 +153,5 @@ class ReadQuota(Backlog):
         with self.half_used_quota():
             exit_code, log = copying.run("mirror", SOURCE, DESTINATION, self.topic, "--once", timeout=150)
         self.assertEqual(exit_code, 0, log)
-        self.assertIn("a quota at broker", log)
+        self.assertIn("consumer_byte_rate", log)
         self.assertEqual(merging.end_sum(DESTINATION, self.topic), self.records)

@@ -15,6 +15,7 @@ from tests.end_to_end.merge.merging import TIMEOUT
 from tests.end_to_end.merge.mock_registry import MockRegistry
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.support import mirrorpid
+from tests.support.findings import problems_in
 from tests.support.mirrorpid import Source
 from tests.support.process import temporary_directory, wait_until
 
@@ -170,7 +171,7 @@ class Schemas(unittest.TestCase):
         written = self.write(["eu"], "events", "--record-names")
         words = "events", "--source-id", "eu", *registry_flags("eu")
         log = Merge(CLUSTERS["eu"], HUB, *words).once(exit_code=1)
-        self.assertRegex(log, r"does not belong to the subject events-value .* events\.Order.*--translate-schemas")
+        self.assertRegex(log, r"events-value .* events\.Order.*--translate-schemas.*code=schema_unknown")
         self.assertEqual(stored("events"), 0)
 
         declared = Merge(CLUSTERS["eu"], HUB, *words, "--translate-schemas", "events-value")
@@ -186,7 +187,6 @@ class Schemas(unittest.TestCase):
         Merge(*words).verify()
         subjects = REGISTRIES["hub"].get("subjects")
         checking = Merge(*words, *registry_flags("us"))
-        self.assertIn("wrong schema", checking.verify(PROBLEM))
         self.assertEqual(checking.verdicts("wrong_schema", "reset_to", exit_code=PROBLEM), [(10, None)] * 2)
         self.assertCountEqual(REGISTRIES["hub"].get("subjects"), subjects)
 
@@ -196,11 +196,13 @@ class Schemas(unittest.TestCase):
         Merge(*words, *registry_flags("eu")).once()
         Merge(*words, *registry_flags("eu")).verify()
         stopped = *registry_flags("eu")[:-1], MockRegistry().url
-        for flags, cause in (((), "--source-registry"), (stopped, "the destination's schema registry fails")):
+        for flags, cause in (((), "--source-registry"), (stopped, "destination")):
             with self.subTest(cause):
-                output = " ".join(Merge(*words, *flags).verify(exit_code=1).split())
-                self.assertIn(cause, output)
-                self.assertNotRegex(output, r"\d (missing|with a wrong schema)|position set")
+                merge = Merge(*words, *flags)
+                output = merge.verify(exit_code=1)
+                self.assertRegex(output, rf"(?s)\[unchecked\] translated.*{cause}")
+                self.assertNotIn("position set", output)
+                self.assertLessEqual(set(merge.verdicts("missing", "wrong_schema", exit_code=1)), {(0, 0)})
 
     def test_groups_move_finds_the_first_unread_record_in_a_joined_batch_even_without_the_registries(self):
         for site in SITES:
@@ -245,13 +247,11 @@ class Schemas(unittest.TestCase):
         self.write(SITES, "checked")
         self.assertNotIn("shared_registry", Example("checked").run("check", "--connect", "--format", "json"))
         without_path = REGISTRIES["hub"].url.removesuffix("/ccompat/v6")
-        for urls, cause in (
-            ({"us": MockRegistry().url}, "merge us: a request to the source's schema registry fails: cannot reach"),
-            ({"hub": without_path}, "the destination's schema registry responds to GET /schemas/types with HTTP"),
-        ):
-            with self.subTest(cause):
-                output = Example("checked", urls).run("check", "--connect", exit_code=1)
-                self.assertIn(cause, " ".join(output.split()))
+        for urls, merges in (({"us": MockRegistry().url}, {"us"}), ({"hub": without_path}, set(SITES))):
+            with self.subTest(*urls):
+                output = Example("checked", urls).run("check", "--connect", "--format", "json", exit_code=1)
+                problems = problems_in(json.loads(output.splitlines()[0]))
+                self.assertEqual({one["merge"] for one in problems if one["code"] == "unreachable"}, merges)
 
     def test_check_fails_for_two_sources_without_registries(self):
         self.write(SITES, "shared")

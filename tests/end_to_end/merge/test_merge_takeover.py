@@ -132,7 +132,8 @@ class Takeover(unittest.TestCase):
 
         wait_until(has_caught_up, merging.TIMEOUT, "the merge to catch up")
         count = sum(map(self.assert_each_record_once, TOPICS))
-        self.assertRegex(shell.expect(verify).splitlines()[-1], rf"^{count} records once and in order")
+        (verdict,) = json.loads(shell.expect(f"{verify} --format json"))["merges"]
+        self.assertEqual(sum(one["records"] for one in verdict["partitions"]), count)
 
     def assert_each_record_once(self, topic):
         """Returns how many records the merge has copied. Only MirrorMaker may copy aborted records."""

@@ -39,9 +39,7 @@ class Limits(sites.SitesCase):
         merge = Merge(EU, HUB, "intended", "--accept", "topics_differ")
         merge.once()
         self.assertEqual(HUB.delete_records("intended", 90), 0)
-        last_line = merge.verify().splitlines()[-1]
-        expected = "not judged: 90 records that the source still has and the destination's retention may have deleted"
-        self.assertIn(expected, last_line)
+        self.assertEqual(merge.verdicts("records", "expired"), [(0, 90)])
 
     def test_retention_bytes_is_the_sum_of_the_sources_however_often_they_run(self):
         create(EU, "sized", ["eu"], {"retention.bytes": 4_000_000})
@@ -92,7 +90,7 @@ class Selection(sites.SitesCase):
         merge = Merge(EU, HUB, "late-.*", "--start", "latest")
         merge.once()
         create(EU, "late-b", numbered("skipped", 50))
-        self.assertIn("the offsets 0 to 49 are left out", merge.once())
+        self.assertRegex(merge.once(), r"\b0\b.*\b49\b.*code=records_skipped")
         self.assertEqual(merge.codes(), {"records_skipped"})
 
 

@@ -134,7 +134,7 @@ class Ordinary(StateCase):
             owner.start()
             backup, restore = self.suggested_by(owner.process)
             self.command(backup)
-            grant = self.assert_refused(restore, "not authorized").partition("admin.properties")[2]
+            grant = self.command(restore, 1).partition("admin.properties")[2]
             self.assertFalse(self.exists(FALLBACK))
             self.hub.tool("AclCommand", "--bootstrap-server", self.hub.bootstrap[0], *shlex.split(grant))
             self.command(restore)

@@ -33,7 +33,8 @@ class Move(StateCase):
             restart(self.hub, 1, reserves=True)
             backup, restore = self.suggested_by(owner.process)  # although it has nothing to write
             self.command(backup)
-            self.assert_refused(restore, "only some")
+            self.command(restore, 1)
+            self.assertFalse(self.exists(FALLBACK))
             restart(self.hub, 2, reserves=True)
             self.hub.create_topic(FALLBACK, 50, {"cleanup.policy": "compact"})
             self.assertNotIn("`merges`", self.assert_refused(once, "state restore state.backup"))
@@ -50,11 +51,11 @@ class Move(StateCase):
             self.assertEqual(StateTopic(self.hub, USUAL).records, former)
 
         admin.alter_configs(self.hub, USUAL, {"cleanup.policy": "compact", "retention.ms": -1})
-        (remedy,) = re.findall(r"`kafka-configs.sh ([^`]+)`", self.assert_refused(once, "both"))
+        (remedy,) = re.findall(r"`kafka-configs.sh ([^`]+)`", self.command(once, 1))
         self.hub.tool("ConfigCommand", *shlex.split(remedy))
         self.command(once)
         self.hub.delete_topic(FALLBACK)
-        self.assert_refused(once, "missing or empty")
+        self.assert_refused(once, "state restore")
         self.assertIn(FALLBACK, self.command(f"state restore state.backup {self.to}"))
 
     def test_a_killed_restore_does_not_count_and_is_continued(self):
@@ -72,8 +73,8 @@ class Move(StateCase):
             process.kill()
         self.assertLess(self.hub.end_offset(USUAL, 0), 20_000)
         once = f"{self.merge_line} --once"
-        self.assert_refused(once, "has not finished")
-        self.assert_refused(backup, "has not finished")
+        for line in (once, backup):
+            self.assert_refused(line, "state restore")
         self.command(restore)
         self.command(f"state backup again {self.to}")
         self.assertEqual((self.directory / "again").read_bytes(), (self.directory / "good").read_bytes())

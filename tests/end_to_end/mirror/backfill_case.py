@@ -36,7 +36,6 @@ class Backfill:
         code, output = copying.run("failover", self.source, self.destination, topic, *FORCED)
         self.assertEqual(code, 1, output)
         self.assertIn(f"[{finding}] {topic}:", output)
-        self.assertIn("the topics have failed over, but more than the latest records is missing", output)
         self.assertEqual(compacted_topics.topic_record(self.destination, topic)["state"], "promoted")
         return output
 

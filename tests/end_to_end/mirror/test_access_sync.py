@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import json
 import shutil
 import subprocess
 import types
@@ -26,6 +27,7 @@ from tests.end_to_end.versions import IS_LONG
 from tests.end_to_end.zookeeper_cluster import ZooKeeperCluster
 from tests.support import kafka_batch, mirrorpid, sasl
 from tests.support.authority import Authority
+from tests.support.findings import full_text
 from tests.support.process import temporary_directory, wait_until
 
 ALL = 2
@@ -260,7 +262,9 @@ class AccessSync(AccessTest):
         self.addCleanup(delete, self.a, denial)
         self.assertIn("--operation Describe --cluster", self.once(self.a, self.b, "kept", "--acls", exit_code=1))
         _, output = copying.run("status", *between(self.a, self.b), "kept", "--format", "json")
-        self.assertIn("DescribeUserScramCredentials at the source is not authorized", output)
+        (mirror,) = json.loads(output.splitlines()[-1])["mirrors"]
+        unchecked = [one for one in mirror["reasons"] + mirror["notes"] if one["code"] == "unchecked"]
+        self.assertIn("DescribeUserScramCredentials", full_text(unchecked))
         self.assertEqual(acls(self.b, "keeper"), acls(self.a, "keeper"))
 
 
@@ -286,12 +290,15 @@ class OtherAuthorizers(AccessTest):
         self.assertIn("DescribeClientQuotas", self.once(self.old, self.unsecured, "events", "--quotas", exit_code=1))
 
     def test_a_destination_without_an_authorizer_fails_the_run(self):
-        output = self.once(self.old, self.unsecured, "events", "--acls", exit_code=1)
-        self.assertIn("the destination has no authorizer", output)
+        self.once(self.old, self.unsecured, "events", "--acls", exit_code=1)
+        self.assertIn("[acls]", self.command("mirror", self.old, self.unsecured, "events", "--acls", "--dry-run",
+                                             exit_code=3))
 
     def test_a_source_without_an_authorizer_has_nothing_to_copy(self):
         self.unsecured.create_topic("plain")
-        self.assertIn("the source has no authorizer", self.once(self.unsecured, self.open, "plain", "--acls"))
+        before = acls(self.open)
+        self.once(self.unsecured, self.open, "plain", "--acls")
+        self.assertEqual((len(self.open.leaders("plain")), acls(self.open)), (1, before))
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ class WholeBackfill(Backfill):
     def test_another_instance_resumes_and_restores_the_assignment(self):
         assignment = self.interrupt_backfill("resumed")
         code, output = copying.run("status", self.source, self.destination, "resumed")
-        self.assertEqual((code, "lack replicas" in " ".join(output.split())), (3, True), output)
+        self.assertEqual((code, "[seeding] resumed" in output), (3, True), output)
         self.succeed("mirror", "resumed", "--once")
         self.assertTrue(histories.is_restored(self.destination, "resumed"))
         self.assertEqual(self.replicas("resumed"), assignment)
@@ -119,7 +119,7 @@ class FollowerDown(Backfill, unittest.TestCase):
         (idle,) = sorted(set(self.destination.nodes) - set(self.destination.leaders("short").values()))[-1:]
         self.destination.stop(idle)
         self.addCleanup(self.destination.start, idle)
-        self.assertIn("may be at wrong offsets", self.fail_over_incomplete("short", "seeding"))
+        self.assertIn("[unconfirmed_end] short", self.fail_over_incomplete("short", "seeding"))
         (topic,) = admin.call(self.destination, "Metadata", 11, {"topics": [{"name": "short"}]})["topics"]
         self.assertEqual([len(row["isr_nodes"]) for row in topic["partitions"]], [2, 2])
         # A broker can learn of the change after the failover has exited. No mirror runs that could make it instead.

@@ -191,7 +191,7 @@ class Copying:
         self.source.create_topic(topic)
         produce(self.source, topic, [(b"k", b"new")] * 9)
         wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
-        self.assertIn("recreated", mirror.log())
+        self.assertIn("[diverged]", copying.run("status", self.source, self.destination, topic)[1])
         self.assertEqual(self.destination.end_offset(topic, 0), 3)
         self.destination.delete_topic(topic)
         self.wait_copied(topic)
@@ -362,9 +362,8 @@ class AnyVersion:
             produce(self.source, topic, [(b"k", b"the source's")] * 3)
         self.destination.create_topic(taken)
         produce(self.destination, taken, [(b"k", b"another")] * 2)
-        out = self.mirror(taken, free, exit_code=1)
-        self.assertIn(f"stopped {taken}-0: ", out)
-        self.assertIn("holds other records than the source", out)
+        self.assertIn(f"{taken}-0", self.mirror(taken, free, exit_code=1))
+        self.assertEqual(self.destination.end_offset(taken, 0), 2)
         self.assert_same(free)
 
     @long_only

@@ -39,13 +39,13 @@ class Lineage(unittest.TestCase):
         self.create("ring-orders")
         self.expect(0, "mirror", self.a, self.b, "ring-.*", "--once")
         settings = admin.configs(self.a, "ring-orders")
-        self.assertIn("has the original", self.expect(0, "mirror", self.b, self.a, "ring-.*", "--dry-run"))
+        self.assertIn("[reversed] ring-orders", self.expect(0, "mirror", self.b, self.a, "ring-.*", "--dry-run"))
         self.b.delete_records("ring-orders", 50)
         for is_promoted in (False, True):
             if is_promoted:
                 self.expect(0, "failover", self.a, self.b, "ring-.*", "--yes", "--accept=source_responds")
-            _, output = copying.run("mirror", self.b, self.a, "ring-.*", "--once", "--follow-log-start", "on")
-            self.assertIn("has not been made its copy" if is_promoted else "left out", output)
+            exit_code = 1 if is_promoted else 0  # a copy is left out, and a promoted topic is refused
+            self.expect(exit_code, "mirror", self.b, self.a, "ring-.*", "--once", "--follow-log-start", "on")
             self.assertEqual(self.a.start_offset("ring-orders", 0), 0)
             self.assertEqual(admin.configs(self.a, "ring-orders"), settings)
 
@@ -57,9 +57,12 @@ class Lineage(unittest.TestCase):
         write(self.a, "late", 50)
         self.expect(0, "mirror", self.a, self.c, "late", "--once")
         self.expect(0, "mirror", self.a, self.b, *late, "--once")
-        self.assertIn("its copy began late, at 100", self.expect(3, "verify", self.a, self.b, *late))
+        verdict = json.loads(self.expect(3, "verify", self.a, self.b, *late, "--format", "json").splitlines()[-1])
+        (mirror,) = verdict["mirrors"]
+        self.assertEqual([(row["skipped"], row["differences"]) for row in mirror["partitions"]], [(100, 0)])
+        self.assertEqual([row["source"] for row in mirror["groups"][0]["differences"]], [10])
         failover = self.expect(1, "failover", self.a, self.b, "late", "--yes", "--accept=source_responds")
-        self.assertIn("group slow is at offset 10", failover)
+        self.assertIn("[group_before_start] group slow", failover)
         self.assertEqual(admin.committed(self.b, "slow", "late"), {0: 100})
         self.expect(0, "mirror", self.b, self.c, "late", "--once", "--follow-log-start", "on")
         self.assertEqual(self.c.start_offset("late", 0), 0)
@@ -74,7 +77,7 @@ class Lineage(unittest.TestCase):
         self.assertEqual(admin.configs(self.c, "staged")["retention.ms"], "86400000")
         write(self.c, "staged", 5)
         write(self.a, "staged", 10)
-        self.assertIn("it was released", self.expect(3, "reverse", self.c, self.a, "staged", "--recopy", "--yes"))
+        self.assertIn("[irreversible] staged", self.expect(3, "reverse", self.c, self.a, "staged", "--recopy", "--yes"))
         self.assertEqual((admin.configs(self.a, "staged"), self.a.end_offset("staged", 0)), (settings, 110))
 
         self.c.delete_topic("staged")

@@ -166,7 +166,7 @@ class Topics(DefaultsCase):
         self.start_mirror("left", "left-in")
         self.commit_and_await("left", 100)
         self.find(self.status(3), "deselected", "left-out")
-        self.assertIn("exit with 1", self.shell.expect(f"mirrorpid failover {self.lost} left-in --dry-run"))
+        self.find(self.call(0, f"failover {self.lost} left-in --dry-run"), "deselected", "left-out")
         self.mirror.stop()
         self.start_mirror("left", "left-in", exclude=["left-out"])
         self.await_metric(1)

@@ -2,6 +2,7 @@
 
 import base64
 import itertools
+import json
 import re
 import threading
 import unittest
@@ -11,6 +12,12 @@ from tests.end_to_end.served_file import TIMEOUT, ServedFile
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.versions import long_only
 from tests.support.process import wait_until
+
+STATUS = "status", "--format", "json"
+
+
+def directions(status):
+    return [(one["source"], one["destination"]) for one in json.loads(status)["mirrors"]]
 
 
 class Traffic:
@@ -54,8 +61,10 @@ class OneFile(unittest.TestCase):
         self.service = self.file.serve()
 
     def wait_until_ready(self, source, destination):
-        direction = f"The source is {source.bootstrap[0]}, and the destination is {destination.bootstrap[0]}."
-        self.file.wait_for("status", text=direction)
+        def has_direction():
+            return (source.bootstrap[0], destination.bootstrap[0]) in directions(self.file.wait_for(*STATUS))
+
+        wait_until(has_direction, TIMEOUT, "the direction")
 
     def readiness(self):
         return re.findall(r"^mirrorpid_mirror_failover_ready(.*)", self.file.get("metrics"), re.MULTILINE)
@@ -122,10 +131,10 @@ class OneFile(unittest.TestCase):
         sources = {one["name"]: one["source"] for one in self.file.report("verify")["mirrors"]}
         self.assertEqual(sources, {"dr": self.a.bootstrap[0], "dr:reversed": self.b.bootstrap[0]})
         self.assertEqual((self.b.values("clicks"), self.a.values("orders")), ([b"forth"], [b"back"]))
-        self.assertIn("go in both directions", self.file.run("promote", "--yes", exit_code=3))
+        self.assertIn("[reversed]", self.file.run("promote", "--yes", exit_code=3))
         self.assertEqual(self.file.report("promote", "orders", "--yes")["destination"], self.a.bootstrap[0])
         self.file.run("promote", "clicks", "--yes")
-        self.assertIn("Name the topics of one direction", self.file.run("reverse", "--yes", exit_code=3))
+        self.assertIn("[irreversible]", self.file.run("reverse", "--yes", exit_code=3))
 
     def test_a_lost_standby_does_not_turn_the_direction(self):
         self.start("orders")
@@ -136,8 +145,8 @@ class OneFile(unittest.TestCase):
             self.service.kill()
             standby.kill(1)
             self.service = self.file.serve()
-            direction = f"The source is {live.bootstrap[0]}, and the destination is {standby.bootstrap[0]}."
-            self.assertIn(direction, self.file.run("status", exit_code=1))
+            status = self.file.run(*STATUS, exit_code=1)
+            self.assertEqual(directions(status), [(live.bootstrap[0], standby.bootstrap[0])])
             self.file.run("failover", "--yes", exit_code=3 if standby is self.a else 1)
             wait_until(lambda: any(one["problem"] for one in self.file.status().get("mirrors", [])), TIMEOUT, "alarm")
             live.write("orders", b"while the standby was down")
@@ -157,7 +166,8 @@ class OneFile(unittest.TestCase):
         wait_until(lambda: "all-orders: left out" in self.service.log(), TIMEOUT, "the mirror to meet the topic")
         self.wait_until_ready(self.b, self.a)
         self.file.run("verify")
-        self.assertIn("all-orders is left out", self.file.run("promote", "--yes"))
+        findings = self.file.report("promote", "--yes")["findings"]
+        self.assertEqual([one["subjects"] for one in findings if one["left_out"]], [["all-orders"]])
         self.assertNotIn("all-orders", self.a.topics())
 
 

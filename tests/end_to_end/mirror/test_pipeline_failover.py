@@ -152,7 +152,7 @@ class PipelineFailover(unittest.TestCase):
             missing, output = self.inputs_without_output(f"held{number}", event)
             self.assertEqual(missing, 0, output)
             if event == "hung":
-                self.assertIn("groups read at least", output)
+                self.assertRegex(output, r"\[reread\][^\d\n]*[1-9]")  # only a hold gives the finding a number
 
     def test_without_holding_offsets_a_hung_instance_loses_input(self):
         self.assertGreater(self.inputs_without_output("unheld", "hung", "--hold-offsets", "off")[0], 0)

@@ -12,7 +12,7 @@ from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid, ports
-from tests.support.findings import problems_in
+from tests.support.findings import codes_of, full_text, problems_in
 from tests.support.process import Process, temporary_directory, wait_until
 
 _TIMEOUT = 300  # seconds
@@ -52,21 +52,22 @@ class Platforms(unittest.TestCase):
         source_topics.create_compacted(self.source, f"{prefix}-compacted")
 
     def run_json(self, *arguments):
-        command = copying.command("mirror", self.source, self.destination, *arguments, "--format", "json")
+        command = copying.command(*arguments, "--format", "json")
         done = subprocess.run(command, capture_output=True, text=True, timeout=_TIMEOUT, check=False)
         return done.returncode, json.loads(done.stdout)
 
     def expect(self, exit_code, subcommand, *arguments, is_back=False):
         ends = (self.destination, self.source) if is_back else (self.source, self.destination)
-        actual, output = copying.run(subcommand, *ends, *arguments)
-        self.assertEqual(actual, exit_code, output)
-        return " ".join(output.split())
+        actual, report = self.run_json(subcommand, *ends, *arguments)
+        self.assertEqual(actual, exit_code, report)
+        return report
 
     def compare(self, prefix, shortfalls, copied):
         """Returns the log of the mirror."""
         self.create_topics(prefix)
         options = (f"{prefix}-.*", "--seeding", "always")
-        exit_code, dry_run = self.run_json(*options, "--once", "--dry-run", "--trial")
+        trial = "--once", "--dry-run", "--trial"
+        exit_code, dry_run = self.run_json("mirror", self.source, self.destination, *options, *trial)
         assert_keeps(self, "mirror --dry-run --trial", dry_run)
         actual = {row["step"]: row["result"] for row in dry_run["trial"] if row["result"] != "works"}
         self.assertEqual(actual, shortfalls, dry_run["trial"])
@@ -81,7 +82,9 @@ class Platforms(unittest.TestCase):
             exit_code, output = copying.run("verify", self.source, self.destination, f"{prefix}-{kind}")
             self.assertEqual(exit_code == 0, kind in copied, output + log)
         if "transactional" not in copied:
-            self.assertIn(f"stopped {prefix}-transactional-0: offset 15 has no committed record", log)
+            self.assertIn(f"{prefix}-transactional-0", log)
+            stopped = copying.run("status", self.source, self.destination, f"{prefix}-transactional")[1]
+            self.assertIn("[blocked]", stopped)
 
         source_topics.produce(self.source, f"{prefix}-plain", source_topics.records(10))
         self.expect(0, "promote", f"{prefix}-plain", "--yes")
@@ -89,9 +92,9 @@ class Platforms(unittest.TestCase):
         is_complete = "transactional" in copied
         forced = ("--yes", "--accept=source_responds")
         failover = self.expect(0 if is_complete else 1, "failover", f"{prefix}-transactional", *forced)
-        self.assertIn(f"{prefix}-transactional: promoted", failover)
-        self.assertEqual("[incomplete_copy]" in failover, not is_complete, failover)
-        self.assertEqual("could still be appended" in failover, "seal" in shortfalls, failover)
+        self.assertEqual([topic["state"] for topic in failover["topics"]], ["promoted"])
+        self.assertEqual("incomplete_copy" in codes_of(failover["findings"]), not is_complete, failover)
+        self.assertEqual("unsealed" in codes_of(failover["findings"]), "seal" in shortfalls, failover)
         self.assertFalse([topic for topic in self.topics() if "trial" in topic])
         return log
 
@@ -108,9 +111,10 @@ class Platforms(unittest.TestCase):
         self.imitate(imitations.MskServerless())
         shortfalls = _NO_MARKERS | {"create": "limited", "padding": "fails", "policy": "fails", "settings": "limited"}
         self.compare("serverless", shortfalls, {"plain"})
-        status = self.expect(3, "status", "serverless-late")
-        for text in ("does not offer DeleteRecords", "does not offer WriteTxnMarkers", "offset 0 has no committed"):
-            self.assertIn(text, status)
+        (status,) = self.expect(3, "status", "serverless-late")["mirrors"]
+        self.assertIn("blocked", codes_of(status["reasons"]))
+        for api in ("DeleteRecords", "WriteTxnMarkers"):
+            self.assertIn(api, full_text(one for one in status["notes"] if one["code"] == "missing_api"))
 
     @long_only
     def test_confluent_cloud(self):
@@ -125,7 +129,7 @@ class Platforms(unittest.TestCase):
         self.compare("redpanda", _NO_MARKERS, {"plain", "late"})
         self.expect(0, "reverse", "redpanda-plain", "--yes", is_back=True)
         promotion = self.expect(0, "promote", "redpanda-plain", "--yes", is_back=True)
-        self.assertIn("no probe can confirm it", promotion)
+        self.assertIn("fence_unconfirmed", codes_of(promotion["findings"]))
         self.assertEqual(admin.configs(self.cluster, "redpanda-plain")["max.message.bytes"], "0")
 
     def test_check_names_the_topics_that_the_standby_of_a_switch_cannot_hold(self):
@@ -169,13 +173,16 @@ class Platforms(unittest.TestCase):
         mirror = {"name": "one", "source": {"bootstrap_servers": self.source.bootstrap}, "topics": ["none"]}
         config = {"version": 1, "destination": {"bootstrap_servers": self.destination.bootstrap}, "mirrors": [mirror]}
         (directory / "config.yaml").write_text(json.dumps(config))
-        command = [mirrorpid.program(), "check", "--config", directory / "config.yaml", "--trial"]
-        check = Process(command, directory / "log")
+        command = [mirrorpid.program(), "check", "--config", directory / "config.yaml", "--trial", "--format", "json"]
+        check = Process(command, directory / "log", directory / "output")
         self.addCleanup(check.kill)
         wait_until(lambda: any("trial" in topic for topic in self.topics()), _TIMEOUT, "the trial's topic")
         check.send_signal(signal.SIGINT)
         self.assertEqual(check.wait(_TIMEOUT), 1, check.log())
-        self.assertRegex(check.log(), r"settings +skipped[\s\S]*remove +works[\s\S]*the trial was interrupted")
+        report = json.loads((directory / "output").read_text())
+        results = {row["step"]: row["result"] for row in report["trial"]}
+        self.assertEqual((results["settings"], results["remove"]), ("skipped", "works"))
+        self.assertIn("trial_incomplete", codes_of(problems_in(report)))
         wait_until(lambda: not any("trial" in topic for topic in self.topics()), _TIMEOUT, "the topic to be gone")
 
 

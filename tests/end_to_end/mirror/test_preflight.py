@@ -8,8 +8,9 @@ import unittest
 
 from tests.end_to_end import admin, kafka, relays, secured
 from tests.end_to_end.mirror.replication_cases import clusters, logs
+from tests.end_to_end.mirror.replication_cases.case import warnings
 from tests.proxy.test_commands import run
-from tests.support.findings import full_text, problems_in
+from tests.support.findings import codes_of, full_text, problems_in
 from tests.support.process import temporary_directory, wait_until
 
 TIMEOUT = 120
@@ -48,6 +49,12 @@ def grant(cluster, words):
         if resource in RESOURCES and option == "--operation"
     ]
     admin.call(cluster, "CreateAcls", 3, {"creations": creations})
+
+
+def grants_at(cluster, problems):
+    """The arguments of the kafka-acls.sh commands for this cluster, a line for each."""
+    text = full_text(one for one in problems if one["code"] == "not_permitted")
+    return "\n".join(re.findall(rf"kafka-acls\.sh --bootstrap-server {cluster.authenticated.bootstrap[0]} (.*)", text))
 
 
 class Preflight(unittest.TestCase):
@@ -96,8 +103,7 @@ class Preflight(unittest.TestCase):
         wait_until(lambda: admin.call(self.source, "DescribeAcls", 2, {})["resources"], TIMEOUT, "the ACL")
         before = [*map(contents, self.both)]
         config = self.config(client, topics=["granted"], groups=["billing", group], acls=True, quotas=True)
-        out, err = self.expect(3, "check", "--connect", *config)
-        self.assertNotIn("no problems", out)
+        _, err = self.expect(3, "check", "--connect", *config)
         for command in re.findall(r"kafka-acls\.sh (.*)", err):
             words = shlex.split(command)
             (cluster,) = (one for one in self.both if words[:2] == ["--bootstrap-server", *one.authenticated.bootstrap])
@@ -106,14 +112,18 @@ class Preflight(unittest.TestCase):
                 cluster.tool("AclCommand", words[0], cluster.bootstrap[0], words[2], self.write(""), *words[4:])
             else:
                 grant(cluster, words)
-        wait_until(lambda: "no problems" in run("check", "--connect", *config)[1], TIMEOUT, f"these to suffice: {err}")
+
+        def has_no_findings():
+            return json.loads(run("check", "--connect", "--format", "json", *config)[1])["findings"] == []
+
+        wait_until(has_no_findings, TIMEOUT, f"these to suffice: {err}")
         mirror = ["mirror", *self.authenticated(client), "granted", "--groups", f"billing,{group}"]
         mirror += ["--acls", "--quotas"]
         self.assertEqual(self.expect(0, *mirror, "--dry-run")[1], "")
         self.assertEqual([*map(contents, self.both)], before)
-        self.assertNotIn("not authorized", self.expect(0, *mirror, "--once")[1])
+        self.assertEqual(warnings(self.expect(0, *mirror, "--once")[1]), [])
         self.assertEqual(admin.committed(self.destination, group, "granted"), {0: 4})
-        self.assertIn("no problems", self.expect(0, "check", "--connect", *config)[0])
+        self.assertTrue(has_no_findings())
 
     def test_check_names_the_acls_of_the_state_topic(self):
         client = clusters.client_properties(clusters.SECOND_USER)
@@ -127,7 +137,7 @@ class Preflight(unittest.TestCase):
     def restricted_problems(self, **mirror):
         config = self.config(clusters.client_properties(clusters.SECOND_USER), **mirror)
         out, _ = self.expect(3, "check", "--connect", "--format", "json", *config)
-        return full_text(problems_in(json.loads(out)))
+        return problems_in(json.loads(out))
 
     def allow_restricted(self, cluster, name, operations):
         secured.allow(cluster, operations, f"User:{clusters.SECOND_USER}", name)
@@ -138,10 +148,11 @@ class Preflight(unittest.TestCase):
         operations = {secured.TOPIC: [secured.READ, secured.DESCRIBE_CONFIGS], secured.GROUP: [secured.DESCRIBE]}
         self.allow_restricted(self.source, "future", operations)
         problems = self.restricted_problems(topics=["future"], groups=["future", "hidden"])
-        self.assertRegex(problems, "at the destination: .*--topic future")
-        self.assertRegex(problems, "at the destination: Read, .*--group future --group hidden")
-        self.assertRegex(problems, "at the source: Describe, .*--group hidden")
-        self.assertNotRegex(problems, "at the source: .*future")
+        source, destination = (grants_at(cluster, problems) for cluster in self.both)
+        self.assertIn("--topic future", destination)
+        self.assertRegex(destination, "--operation Read .*--group future --group hidden")
+        self.assertRegex(source, "--operation Describe .*--group hidden")
+        self.assertNotIn("future", source)
 
     def test_both_preflights_report_a_topic_that_needs_the_acl_for_markers(self):
         self.create("gaps")
@@ -151,15 +162,17 @@ class Preflight(unittest.TestCase):
         operations = [secured.CREATE, secured.READ, secured.WRITE, secured.DESCRIBE_CONFIGS]
         for cluster in self.both:
             self.allow_restricted(cluster, "gaps", {secured.TOPIC: operations})
-        problems = self.restricted_problems(topics=["gaps"])
-        self.assertIn("the ACL for markers is missing", problems)
-        self.assertIn("own consumer group", problems)
+
+        def assert_both_are_missing(problems):
+            self.assertIn("unfillable", codes_of(problems))
+            self.assertRegex(grants_at(self.source, problems), "--operation Read .*--group mirrorpid-")
+
+        assert_both_are_missing(self.restricted_problems(topics=["gaps"]))
 
         mirror = ["mirror", *self.authenticated(clusters.client_properties(clusters.SECOND_USER)), "gaps"]
         out, err = self.expect(3, *mirror, "--dry-run", "--format", "json")
-        self.assertIn("ClusterAction instead of Alter", err)
-        problems = full_text(problems_in(json.loads(out)[0]))
-        self.assertRegex(problems, "(?s)own consumer group.*ACL for markers is missing")
+        self.assertIn("ClusterAction", err)
+        assert_both_are_missing(problems_in(json.loads(out)[0]))
         (row,) = json.loads(self.expect(1, *mirror, "absent", "--dry-run", "--format", "json")[0])
         self.assertIsNone(row["offsets"])
         self.assertIn("absent", full_text(problems_in(row)))
@@ -185,8 +198,8 @@ class Preflight(unittest.TestCase):
         self.destination.create_topic("x-wider", 2)
         self.destination.create_topic("x-fenced", configs={"max.message.bytes": 78})
         self.destination.create_topic("x-a_b")
-        expected = {"x-foreign": "not a copy", "x-wider": "2 at the destination", "x-fenced": "is the fenced source"}
-        expected |= {"x-promoted": "was promoted", "x-recreated": "and recreated", "x-a.b": "collides"}
+        expected = {"x-foreign": "diverged", "x-wider": "partition_count", "x-fenced": "destination_fenced"}
+        expected |= {"x-promoted": "promoted", "x-recreated": "diverged", "x-a.b": "settings"}
 
         out, err = self.expect(3, "mirror", *self.plain, "--dry-run", "--format", "json", "x-.*")
         age = re.compile(r" \(\d+ (s|min) ago\)")  # of the promotion, which grows between the commands
@@ -194,9 +207,8 @@ class Preflight(unittest.TestCase):
         planned = {row["topic"]: full_text(problems_in(row)) for row in rows if problems_in(row)}
         out = age.sub("", self.expect(3, "check", "--connect", "--format", "json", *self.config(topics=["x-.*"]))[0])
         self.assertEqual({one["topic"]: full_text([one]) for one in problems_in(json.loads(out))}, planned)
-        self.assertEqual(planned.keys(), expected.keys())
-        for topic, phrase in expected.items():
-            self.assertIn(phrase, planned[topic])
+        self.assertEqual({row["topic"]: one["code"] for row in rows for one in problems_in(row)}, expected)
+        for topic in expected:
             self.assertEqual(err.count(f"] {topic}: "), 1, err)
         (command,) = re.findall("`mirrorpid (.*)`", planned["x-promoted"])
         self.expect(0, *shlex.split(command), "--yes")

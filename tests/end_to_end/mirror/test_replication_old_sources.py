@@ -97,7 +97,8 @@ class FromKafka28(OldSource, MirrorRunTest):
             with paused(mirror):
                 self.wait_for_fetches_to_expire(topic)
                 self.recreate(topic)
-            self.assertIn("recreated", self.wait_stopped(mirror, topic, 10))
+            self.wait_stopped(mirror, topic, 10)
+        self.assertIn("[diverged]", copying.run("status", self.source, self.destination, topic)[1])
 
 
 @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
@@ -111,7 +112,7 @@ class FromKafka24(OldSource, MirrorRunTest):
         produce(self.source, topic, records(10))
         with self.mirror(topic, "--once") as mirror:
             self.assert_exits(mirror, 1)
-            self.assertEqual(mirror.log().count("needs DescribeProducers version 0 or later"), 1)
+            self.assertEqual(mirror.log().count("DescribeProducers"), 1)
             self.assertFalse(any(end_offsets(self.destination, topic).values()))
 
     def test_a_replicated_topic_is_promoted_only_without_the_fence(self):
@@ -125,7 +126,7 @@ class FromKafka24(OldSource, MirrorRunTest):
             self.assert_exits(mirror, 0)
         code, output = copying.run("promote", self.source, self.destination, topic, "--yes")
         self.assertEqual(code, 3, output)
-        self.assertIn("--no-fence", output)
+        self.assertIn(f"[unpromotable] {topic}", output)
         code, output = copying.run("promote", self.source, self.destination, topic, "--yes", "--no-fence")
         self.assertEqual(code, 0, output)
         self.assertEqual(admin.configs(self.source, topic)["max.message.bytes"], limit)

@@ -2,6 +2,7 @@
 and a rolling restart under load."""
 
 import contextlib
+import json
 import pathlib
 import unittest
 
@@ -76,13 +77,14 @@ class SlowRemoteReads(ThreeBrokerTest):
         self.source.prefer_leader(topic, 3)
         with contextlib.ExitStack() as stack:
             with self.source.slow_remote_reads(SLOW_READ_MS) as count:
-                verify = stack.enter_context(self.running("verify", topic))
+                verify = stack.enter_context(self.running("verify", topic, "--format", "json"))
                 self.wait_for(verify, count, "the first slow remote read")
                 with paused(verify):
                     self.source.elect_preferred_leader(topic)
                 self.wait_for_slow_reads(verify, count)
             self.assert_exits(verify, exit_code)
-            return verify.log()
+            (row,) = json.loads(verify.log().splitlines()[-1])["mirrors"][0]["partitions"]
+            return row
 
     def test_verify_waits_for_the_records_of_a_correct_copy(self):
         topic = "correct"
@@ -90,7 +92,7 @@ class SlowRemoteReads(ThreeBrokerTest):
         self.destination.create_topic(topic)
         for index in range(3):
             produce_segment(self.destination, topic, index)
-        self.assertIn(f"{3 * SEGMENT_RECORDS} records the same", self.verify_with_slow_reads(topic, 0))
+        self.assertEqual(self.verify_with_slow_reads(topic, 0)["records"], 3 * SEGMENT_RECORDS)
 
     def test_verify_finds_that_remote_records_are_missing_from_a_copy(self):
         """Neither side returns a committed record at first, but only the copy really has none."""

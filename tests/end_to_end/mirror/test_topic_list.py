@@ -12,6 +12,8 @@ from tests.end_to_end.mirror_runs import end_offsets
 from tests.support import mirrorpid
 from tests.support.process import wait_until
 
+_TIME = r"\d{4}-\d\d-\d\dT[\d:]+Z"
+
 
 class TopicList(TopicListCase):
     def forget_a_failover_test(self, name):
@@ -46,7 +48,7 @@ class TopicList(TopicListCase):
 
     def test_the_remedy_discards_a_failover_test(self):
         remedy = self.forget_a_failover_test("trial")["remedy"]
-        self.assertIn("delete the topic at the destination and run `mirrorpid promote --cancel` for it", remedy)
+        self.assertIn("`mirrorpid promote --cancel`", remedy)
         self.assertNotIn("reverse", remedy)
         self.b.delete_topic("trial-out")
         self.call(0, f"promote --cancel {self.forth} trial-out --yes")
@@ -72,7 +74,7 @@ class TopicList(TopicListCase):
         self.status(0)
         self.mirror.stop()
         findings = self.call(1, f"failover {self.lost} 'scratch-.*' --yes")
-        self.assertRegex(self.find(findings, "deselected", "scratch-out")["message"], r"since .*Z \(\d+ (s|min) ago\)")
+        self.assertRegex(self.find(findings, "deselected", "scratch-out")["message"], _TIME)
 
     def test_the_second_wave_of_a_failover_fails_with_the_rewind(self):
         self.overtake("waves")
@@ -108,7 +110,7 @@ class TopicList(TopicListCase):
         mirror.terminate()
         write(self.a, "tested", 500)
         message = self.find(self.call(0, f"failover {self.lost} tested --yes"), "promoted", "tested")["message"]
-        (promoted_at,) = re.findall(r"promoted at (\S+) .*nothing has been copied since", message)
+        (promoted_at,) = re.findall(_TIME, message)
         self.assertTrue(began <= datetime.datetime.fromisoformat(promoted_at) <= ended, message)
 
     def test_a_young_transaction_raises_no_alarm_after_a_restart_or_beside_a_wave(self):
@@ -137,7 +139,7 @@ class TopicList(TopicListCase):
             end = time.monotonic() + 60
             while time.monotonic() < end:
                 findings = self.status(0)
-                self.assertIn("90 offsets would be read again", self.find(findings, "offsets_held", "sink")["message"])
+                self.assertRegex(self.find(findings, "offsets_held", "sink")["message"], r"\b90\b")
                 self.assertNotIn("abort", str(findings))
                 self.assertEqual((self.metric(), self.synced("sink")), (1, 10))
         self.status(0)

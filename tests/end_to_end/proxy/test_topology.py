@@ -235,7 +235,7 @@ class ThreeNodes(TopologyCase):
         self.addCleanup(connection.close)
         self.assertEqual(self.nodes_in(connection), {FAR: self.proxy.node_address("range", FAR)})
         for node in (CONTROLLER, LAST):
-            found = [line for line in self.proxy.log().splitlines() if "has no listener" in line]
+            found = [line for line in self.proxy.log().splitlines() if " error " in line and "`nodes`" in line]
             self.assertTrue([line for line in found if f"node={node}" in line and "source=range" in line], node)
 
     def test_2_loads_go_on_while_nodes_move_die_come_and_go_and_leaders_change(self):

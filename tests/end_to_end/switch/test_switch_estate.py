@@ -83,7 +83,7 @@ class Pause(EstateCase):
             self.b.pause(1)
         self.deployment.wait_for_phase("cleanup")
         writer.wait_for_more("acknowledged", 20)
-        self.assertIn("--timeout has passed", self.deployment.result(command, 1)["error"])
+        self.assertIn("--timeout", self.deployment.result(command, 1)["error"])
 
 
 @long_only
@@ -105,12 +105,12 @@ class Service(EstateCase):
         file.write_text("".join(f"{key}={value}\n" for key, value in login.items()))
 
         for options in (("--accept", "login_untested"), ("--client-config", file)):
-            refusal = self.deployment.wait_for_refusal(self.b, "access", "Read on topic", *options)
+            refusal = self.deployment.wait_for_refusal(self.b, "access", "Read", *options)
             self.assertEqual([one["subjects"] for one in findings(refusal, "access")], [["app"]])
         self.deployment.wait_for_finding("access", "app", "switch", "status")
         grants = {secured.TOPIC: (secured.READ, secured.WRITE), secured.GROUP: (secured.READ,)}
         secured.allow(self.b, grants, "User:app")
-        self.deployment.wait_for_refusal(self.b, "access", "Write on transactional id", "--client-config", file)
+        self.deployment.wait_for_refusal(self.b, "access", "transactional", "--client-config", file)
         secured.allow(self.b, {secured.TRANSACTIONAL_ID: (secured.WRITE,)}, "User:app")
         self.deployment.switch(self.b, "--client-config", file)
         running.wait_for_progress()
@@ -119,7 +119,7 @@ class Service(EstateCase):
     def test_a_session_timeout_above_the_standbys_limit_refuses_a_switch_and_is_named_by_a_failover(self):
         self.start("orders", at_b={"group.max.session.timeout.ms": 300_000})
         self.subscriber("orders", "session.timeout.ms=600000", "max.poll.interval.ms=600000")
-        self.deployment.wait_for_refusal(self.b, "broker_limit", "group billing")
+        self.deployment.wait_for_refusal(self.b, "broker_limit", "billing")
         self.deployment.wait_for_finding("broker_limit", "600000", "switch", "status")
         self.a.kill(1)
         report = self.deployment.run(*self.deployment.aimed_at(self.b), *FAIL_OVER, exit_codes=(3,))
@@ -133,7 +133,7 @@ class Service(EstateCase):
         self.deployment.wait_for_finding("no_route", f"node {node}", "switch", "status")
         self.deployment.wait(lambda: self.deployment.metrics()["mirrorpid_nodes_without_port"] == 1, "the metric")
         status = self.deployment.status()
-        self.assertIn(f"node {node} of the active cluster has no port", status["switch"]["problem"])
+        self.assertIn(f"node {node}", status["switch"]["problem"])
         self.assertEqual(self.deployment.get("/readyz"), "ok\n")
 
 

@@ -147,7 +147,7 @@ class Logins(SwitchCase):
         put(b.logins, "shop", b.with_oauth(other))
         deployment.restart()
         write()
-        refusal = deployment.wait_for_refusal(b, "fewer_permissions", "Read on topic shop-in")
+        refusal = deployment.wait_for_refusal(b, "fewer_permissions", "shop-in")
         self.assertIn("User:other", json.dumps(findings(refusal, "acl_pattern")))
         self.assertNotIn("billing-in", full_text(problems_in(refusal)))
         b.allow_own_names("shop", principal="User:other")
@@ -172,7 +172,7 @@ class Logins(SwitchCase):
         running.wait_for_progress()
 
         refusal = deployment.wait_for_refusal(b, "access", "shop.properties")
-        self.assertIn("Write on topic shop-in", json.dumps(refusal))
+        self.assertRegex(full_text(findings(refusal, "access")), r"Write\b.*shop-in")
         b.allow_own_names("shop")
         deployment.wait_until_switchable(b)
         put(folders[1], "billing", b.with_password("billing", SCRAM) | {"sasl.password": f"{MARK}-stale"})

@@ -12,7 +12,7 @@ from tests.end_to_end.switch.connect import Connect
 from tests.end_to_end.switch.logins import MIRRORPID
 from tests.end_to_end.versions import IS_LONG
 from tests.support.authority import Authority
-from tests.support.findings import full_text, problems_in
+from tests.support.findings import problems_in
 
 MECHANISM = "SCRAM-SHA-512"
 LATE_SINK = ("member_late", ["connector-consumer-Sink-0 at /127.0.0.1 in group connect-Sink"])
@@ -93,7 +93,7 @@ class SecuredSwitch(SwitchCase):
 
         refusal = deployment.run(*deployment.aimed_at(b), "--dry-run", exit_codes=(3,))
         untested = [one for one in problems_in(refusal) if one["code"] == "login_untested"]
-        self.assertRegex(full_text(untested), "(?m)^app: not tested")
+        self.assertIn(["app"], [one["subjects"] for one in untested])
         self.assertIn("acl_pattern", {one["code"] for one in refusal["findings"]})
         allow_applications(b)
         options = ("--client-config", running.directory / "java.properties")

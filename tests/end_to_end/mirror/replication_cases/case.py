@@ -107,6 +107,18 @@ class Case(unittest.TestCase):
     def verify(self, *arguments, exit_code=0):
         return self.finish(self._spawn("verify", *arguments), exit_code)
 
+    def report_of(self, name, *arguments, exit_code=0):
+        """A command's JSON, which follows its log."""
+        return json.loads(self.finish(self._spawn(name, *arguments, "--format", "json"), exit_code).splitlines()[-1])
+
+    def promotion_codes(self):
+        return {one["code"] for one in self.report_of("promote", "--yes")["findings"]}
+
+    def compared(self, *arguments, exit_code=0):
+        """What `verify` reports about the topic's only partition."""
+        (row,) = self.report_of("verify", *arguments, exit_code=exit_code)["mirrors"][0]["partitions"]
+        return row
+
     def serve(self, **settings):
         """Runs the mirror as a service, for `metric` and `status`. `settings` are further keys of the mirror."""
         self._admin_port = ports.free_ports()

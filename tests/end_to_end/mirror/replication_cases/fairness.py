@@ -34,7 +34,7 @@ class Cases(Case):
         self.create_backlog(self.topic, 4, 150)
         mirror = self.start("--rate", "1MiB")
         self.wait(lambda: " limit=" in mirror.log(), "a progress line with a limit")
-        self.assertRegex(mirror.log(), r" copying .*limit=rate\b")
+        self.assertRegex(mirror.log(), r" limit=rate\b")
 
     @long_only
     def test_a_destination_broker_that_does_not_respond_delays_only_its_own_partitions(self):

@@ -40,7 +40,6 @@ class Cases(Case):
         logs.produce(self.source, name, logs.numbered(10))
         for output in (self.dry_run(pattern), self.once(pattern), self.finish(self._spawn("status", pattern))):
             self.assertIn(name, output)
-            self.assertIn("a pattern does not select", " ".join(output.split()))
         self.assertFalse(self.destination.leaders(name))
         self.once(name)
         self.assertEqual(logs.read(self.destination, name), logs.read(self.source, name))

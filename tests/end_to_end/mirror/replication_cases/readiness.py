@@ -180,7 +180,7 @@ class Cases(Case):
             process = self._spawn("status")
             self.wait(lambda: held, "the checks to begin")
             with self.source_frozen():
-                self.assertIn("the source is unreachable", self.finish(process, 3))
+                self.assertIn("[source_unreachable]", self.finish(process, 3))
 
     @long_only
     def test_one_bootstrap_server_that_hangs_is_no_outage(self):
@@ -259,12 +259,12 @@ class Cases(Case):
         self.finish(self._spawn("promote", "--yes"))
         logs.produce(self.destination, self.topic, logs.numbered(10))
         self.commit(120, self.destination)
-        self.assertIn("promoted at offset 112", self.verify("--groups", self.group))
+        self.assertEqual(self.compared("--groups", self.group)["to"], 112)
         self.assess("promoted")
         self.use(self.destination, self.source)
         self.assess("destination_fenced")
         self.finish(self._spawn("reverse", "--yes"))
-        self.assertIn("not copied", self.verify(exit_code=3))
+        self.assertEqual(self.compared(exit_code=3)["examples"][0]["offset"], 112)
         self.once("--groups", self.group)
         self.verify("--groups", self.group)
         self.assess()
@@ -298,9 +298,9 @@ class Cases(Case):
         self.once()
         logs.produce(self.source, self.topic, logs.numbered(5, "lost"))
         self.finish(self._spawn("failover", "--yes", "--accept=source_responds"))
-        self.assertRegex(self.verify(exit_code=3), "(?s)not copied before the promotion.*5 differences")
+        self.assertEqual(self.compared(exit_code=3)["differences"], 5)
         logs.produce(self.destination, self.topic, logs.numbered(20))
-        self.assertIn("5 differences", self.verify(exit_code=3))
+        self.assertEqual(self.compared(exit_code=3)["differences"], 5)
 
     def test_the_table_of_a_mirror_fits_a_terminal(self):
         self.topic += "-long" * 20

@@ -16,7 +16,7 @@ class Cases(Case):
         self.create_source(logs.KEPT_FOREVER)
         self.once()
         logs.delete_records(self.destination, self.topic, 100)
-        self.assertNotIn("the same", self.verify(exit_code=3).splitlines())
+        self.assertGreater(self.compared(exit_code=3)["differences"], 0)
 
     def test_verify_excuses_only_records_past_the_retention(self):
         self.source.create_topic(self.topic, configs=logs.KEPT_FOREVER)

@@ -33,7 +33,7 @@ class Cases(Case):
         logs.wait_for_retention(self.destination)
         self.assert_copied([record for record in logs.read(self.source, self.topic) if record.key != b"aborted"])
         self.assertEqual(admin.configs(self.destination, self.topic)["retention.bytes"], "-1")
-        self.assertIn("Lower it when", " ".join(self.finish(self._spawn("promote", "--yes")).split()))
+        self.assertIn("unrestored", self.promotion_codes())
         logs.wait_for_retention(self.destination)
         self.assertEqual(len(logs.read(self.destination, self.topic)), 1001)
         self.assertGreater(int(admin.configs(self.destination, self.topic)["retention.bytes"]), 2 << 20)
