@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import itertools
-import os
 import pathlib
 import threading
 import time
@@ -12,8 +11,6 @@ from tests.end_to_end import admin
 from tests.end_to_end.source_topics import produce, records
 from tests.end_to_end.switch import applications
 from tests.support.process import Process, temporary_directory, wait_until
-
-SECONDS = int(os.environ.get("MIRRORPID_HEALTHY_SECONDS", "600"))  # for which a test runs them
 
 SHARED, TRANSACTIONAL, APPEND_TIME, TIERED = "orders", "payments", "audit", "archive"
 STREAMS_INPUT, STREAMS_OUTPUT = "clicks", "click-counts"

@@ -16,7 +16,7 @@ from tests.end_to_end import kafka_jars
 from tests.support import mirrorpid, ports
 from tests.support.process import Process, temporary_directory, wait_until
 
-MIRROR_MAKER_VERSION = "4.3.1"
+MIRROR_MAKER_VERSION = "4.4.0"
 
 
 def _patterns(topics: Topics) -> list[str]:

@@ -10,7 +10,7 @@ from tests.end_to_end.merge.merging import TIMEOUT
 from tests.support import ports
 from tests.support.process import Process, temporary_directory, wait_until
 
-VERSION = "4.3.1"
+VERSION = "4.4.0"
 QUICK_START = {"plugin.discovery": "service_load"}  # the default scans the class path for most of a minute
 _STORES = "offset", "status", "config"
 _BYTES = "org.apache.kafka.connect.converters.ByteArrayConverter"

@@ -8,7 +8,7 @@ from tests.end_to_end import client_programs
 from tests.end_to_end.merge.merging import TIMEOUT
 from tests.support.process import Process, temporary_directory
 
-_VERSION = "2.16.2"
+_VERSION = client_programs.VERSIONS["confluent-kafka"]
 
 
 def command(script, *arguments):

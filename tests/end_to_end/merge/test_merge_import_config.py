@@ -12,7 +12,7 @@ from tests.end_to_end.source_topics import produce
 from tests.support import mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
 
-MIRROR_MAKER_VERSION = "4.3.1"
+MIRROR_MAKER_VERSION = "4.4.0"
 TOPICS = (
     "orders", "Orders", "orders-7", "orders-77", "orders.tmp", "_schemas", "__private", ".hidden", "stock.replica",
     "app.internal", "app-internal", "mm2-own-internal", "mm2-old.internal", "eu.checkpoints.internal",

@@ -13,7 +13,7 @@ from tests.support import ports
 from tests.support.mirrorpid import Source
 from tests.support.process import Process, wait_until
 
-VERSION = "4.3.1"  # of MirrorMaker: registries have no newer one
+VERSION = "4.4.0"
 TOPIC = "orders"
 PARTITIONS = 2
 RECORDS = 300  # of each producer

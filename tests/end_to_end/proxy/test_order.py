@@ -269,5 +269,5 @@ class ReroutedProducers(OrderCase):
         )
 
     def test_franz_go(self):
-        program = client_programs.Go("numbers", "franz-go", "1.22.6").program()
+        program = client_programs.go_program("numbers")
         self.assert_exact(lambda to: [*program, programs.endpoint(to), self.topic])

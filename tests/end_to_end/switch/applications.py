@@ -53,12 +53,11 @@ def java(version, source=_HERE / "Clients.java"):
 
 
 def librdkafka():
-    client = client_programs.Python("", "confluent-kafka", "confluent-kafka", "2.16.2")
-    return [client.program()[0], _HERE / "confluent_clients.py"]
+    return [client_programs.python_with("confluent-kafka"), _HERE / "confluent_clients.py"]
 
 
 def franz_go():
-    return client_programs.Go("switching", "franz-go", "1.22.6").program()
+    return client_programs.go_program("switching")
 
 
 def committed_records(cluster, topic):

@@ -26,20 +26,20 @@ def streams(name, version):
 
 
 def librdkafka(name):
-    return [client_programs.Python("", "confluent-kafka", "", "2.16.2").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.python_with("confluent-kafka"), _PROGRAMS / f"{name}.py"]
 
 
 def kafka_python(name):
-    return [client_programs.Python("", "kafka-python", "", "3.0.13").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.python_with("kafka-python"), _PROGRAMS / f"{name}.py"]
 
 
 def aiokafka(name):
-    return [client_programs.Python("", "aiokafka", "", "0.15.0").program()[0], _PROGRAMS / f"{name}.py"]
+    return [client_programs.python_with("aiokafka"), _PROGRAMS / f"{name}.py"]
 
 
 def kafkajs(name):
     """Skips the test where Node.js is missing."""
-    node, script = client_programs.JavaScript(f"{name}.mjs", "kafkajs", "2.2.4").program()
+    node, script = client_programs.JavaScript(f"{name}.mjs", "kafkajs").program()
     pathlib.Path(script).write_text((_PROGRAMS / f"{name}.mjs").read_text())  # beside the modules that it imports
     return [node, script]
 

@@ -11,7 +11,7 @@ from tests.end_to_end.switch.applications import committed_records
 from tests.support import ports
 from tests.support.process import Process, temporary_directory
 
-VERSION = "4.3.1"  # the newest of which registries have the file connectors
+VERSION = "4.4.0"
 TOPIC = "connect-lines"
 _CONVERTER = "org.apache.kafka.connect.storage.StringConverter"
 

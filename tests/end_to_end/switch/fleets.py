@@ -25,7 +25,7 @@ _WITH_OUTPUT = ("exact", "slowexact", "streams")
 
 def go_program():
     """Skips the test where Go is missing."""
-    return client_programs.Go("fleet", "sarama", "1.61.1").program()
+    return client_programs.go_program("fleet")
 
 
 class Fleet(client.Client):

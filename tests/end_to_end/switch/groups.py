@@ -19,7 +19,7 @@ LIBRARIES = {
     "java39": lambda: client.java("Members", "3.9.2"),
     "java44": lambda: client.java("Members", "4.4.0"),
     "librdkafka": lambda: client.librdkafka("members"),
-    "franz": lambda: client_programs.Go("members", "franz-go", "1.22.6").program(),
+    "franz": lambda: client_programs.go_program("members"),
 }
 PROTOCOLS = ("eager", "cooperative", "static", "consumer")
 COMMITS = ("auto", "manual")

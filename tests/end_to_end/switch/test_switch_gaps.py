@@ -21,7 +21,7 @@ FAIL_OVER = ("--failover", "--accept-data-loss", "--yes")
 
 
 def go_program():
-    return client_programs.Go("position", "franz-go, sarama and kafka-go", "").program()
+    return client_programs.go_program("position")
 
 
 def programs():
