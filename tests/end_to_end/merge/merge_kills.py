@@ -6,9 +6,10 @@ import collections
 import itertools
 import json
 import random
+import re
 import time
 
-from tests.end_to_end import admin, kafka, programs, source_topics
+from tests.end_to_end import admin, kafka, log_events, programs, source_topics
 from tests.end_to_end.collisions import SEED
 from tests.end_to_end.merge import merge_service, merging, serializers
 from tests.end_to_end.merge.merging import TIMEOUT
@@ -292,7 +293,7 @@ class KilledService(_KilledMerge):
         super()._check()
         verify = self.start("verify", "--config", self.config_file)
         self.test.assertEqual(verify.wait(TIMEOUT), 0, verify.log_tail())
-        self.test.assertNotIn("not judged", verify.log())
+        self.test.assertNotIn(log_events.NOT_JUDGED, verify.log())
         print("recognized {recognized_records}, doubts {doubts}".format_map(self.counts))
         self.test.assertGreater(self.counts["recognized_records"], 0, "no kill came between a write and its commit")
         self.test.assertEqual(self.counts["doubts"], 0)
@@ -372,8 +373,8 @@ class KilledTranslatingService(KilledService):
         self.hub.stop()
         end = time.monotonic() + self._OUTAGE
         self._restart("serve")
-        cause = "the destination's schema registry fails: cannot reach"
-        self._await(lambda: cause in self.processes["serve"].log(), "the outage in the log")
+        cause = re.compile(f"registry.*{log_events.UNREACHABLE}")
+        self._await(lambda: cause.search(self.processes["serve"].log()), "the outage in the log")
         self._await(lambda: time.monotonic() >= end, "the end of the outage")
         committed = {name: self._committed(name) for name in self.sources}
         ends = {name: merging.end_sum(source, self.live, self.compacted) for name, source in self.sources.items()}

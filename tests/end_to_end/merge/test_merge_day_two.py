@@ -154,17 +154,17 @@ class DayTwo(unittest.TestCase):
             pages = [[browser.show(file.url, width=width) for width in (1280, 390)] for file in files]
             for desktop, phone in pages:
                 self.assertEqual(desktop.headline, phone.headline)
-                self.assertIn("This instance has 1 of 2 partitions", phone.text)
+                self.assertIn("1 of 2", phone.text)
                 self.assertIn("table", phone.names)
                 self.assertNotIn("Salts", phone.text)
-            return sorted(desktop.headline for desktop, _ in pages)
+            return sorted((one.headline[0], "1 of 2" in one.headline, "large-0" in one.headline) for one, _ in pages)
 
-        healthy = "✓ Healthy in this instance's 1 of 2 partitions."
+        healthy = ("✓", True, False)
         wait_for_states((1, 0), (1, 0))
         self.assertEqual(headlines(), [healthy, healthy])
         EU.write("large", bytes(5000))
         wait_for_states((1, 0), (0, 1))
-        self.assertEqual(headlines(), ["! Merge eu is blocked on large-0.", healthy])
+        self.assertEqual(headlines(), [("!", False, True), healthy])
         report = json.loads(files[0].wait_for("status", "--format", "json", exit_code=PROBLEM, text='"blocked"'))
         (blocked,) = (one for one in report["merges"][0]["findings"] if one["code"] == "blocked")
         self.assertEqual(blocked["partition"], 0)

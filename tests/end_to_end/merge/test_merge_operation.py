@@ -11,7 +11,7 @@ import types
 import unittest
 
 from tests.bench.mirror.relay import Relay as CountingRelay
-from tests.end_to_end import admin, copying, kafka, secured, source_topics
+from tests.end_to_end import admin, copying, kafka, log_events, secured, source_topics
 from tests.end_to_end.collisions import PID_LIMIT, check_built
 from tests.end_to_end.merge import apicurio, merging, serializers
 from tests.end_to_end.merge.commands import PROBLEM, Merge, follow
@@ -216,22 +216,22 @@ class RenewedCertificate(unittest.TestCase):
             self.wait_copied()
 
             self.install("renewed", "pem")  # which does not fit the key
-            self.write_until_logged(processes, "configuration not taken", 1)
+            self.write_until_logged(processes, log_events.NOT_RELOADED, 1)
             self.copy_on_new_connections()
             for process in processes.values():
-                self.assertEqual(process.log().count("configuration not taken"), 1)
+                self.assertEqual(process.log().count(log_events.NOT_RELOADED), 1)
                 process.send_signal(signal.SIGHUP)
-            self.write_until_logged(processes, "configuration not taken", 2)
+            self.write_until_logged(processes, log_events.NOT_RELOADED, 2)
 
             self.install("renewed", "key")
-            self.write_until_logged(processes, "configuration taken", 1)
+            self.write_until_logged(processes, log_events.RELOADED, 1)
             for process in processes.values():
                 process.send_signal(signal.SIGHUP)  # nothing has changed, so nothing restarts
             wait_for(lambda: not self.is_accepted("first"), "the first certificate to expire")
             self.copy_on_new_connections()
             for name, process in processes.items():
                 self.assertEqual(process.terminate(), 0)
-                self.assertEqual(process.log().count("configuration taken"), 1)
+                self.assertEqual(process.log().count(log_events.RELOADED), 1)
                 self.assertEqual(values(HUB, name)[0], self.written)
 
 
@@ -278,7 +278,7 @@ class RotatedPassword(unittest.TestCase):
             client = self.connect(proxy)
             wait_for(lambda: self.produce(client), "the first producer")
             self.set_password(file, "second")
-            wait_for(lambda: "configuration taken" in proxy.log(), "the reload")
+            wait_for(lambda: log_events.RELOADED in proxy.log(), "the reload")
             with self.assertRaises((kafka_wire.Closed, ConnectionError)):
                 wait_for(lambda: self.produce(client) and False, "the connection to end")
             client = self.connect(proxy)

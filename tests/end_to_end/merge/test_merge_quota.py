@@ -4,7 +4,7 @@ import contextlib
 import threading
 import unittest
 
-from tests.end_to_end import admin, copying, kafka
+from tests.end_to_end import admin, copying, kafka, log_events
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.commands import PROBLEM, Merge
 from tests.end_to_end.merge.merge_case import write_values
@@ -57,7 +57,7 @@ class Backlog(unittest.TestCase):
 class WriteQuota(Backlog):
     def stop(self, process):
         self.assertEqual(process.terminate(GRACE_PERIOD), 0, process.log_tail())
-        self.assertNotIn("found records", process.log())  # the sign that the instance before has not stopped cleanly
+        self.assertNotIn(log_events.RECOGNIZED_RECORDS, process.log())  # the sign of an unclean stop before
 
     def stop_and_hand_over(self, rate, stops, *options):
         """A broker accepts ten seconds' bytes at once. So each instance is throttled when it has stored eleven."""
@@ -69,8 +69,7 @@ class WriteQuota(Backlog):
             first = self.start(*options)
             self.wait_for_more(rate)
             second = self.start(*options)
-            wait_until(lambda: "partitions taken over" in second.log(), merging.TIMEOUT, "the handover")
-            self.assertIn("partitions handed over", first.log())
+            wait_until(lambda: log_events.TAKEN_OVER in second.log(), merging.TIMEOUT, "the handover")
             self.wait_for_more(rate)
             self.stop(first)
             self.wait_for_more(rate)

@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from tests.end_to_end import admin, kafka, pages, programs, secured
+from tests.end_to_end import admin, kafka, log_events, pages, programs, secured
 from tests.end_to_end.merge import guide_sites, merging, mirror_makers
 from tests.end_to_end.merge.commands import PROBLEM
 from tests.end_to_end.merge.merge_case import add_partitions
@@ -120,7 +120,7 @@ class Takeover(unittest.TestCase):
             shell.expect(check)
             shell.expect(serve)
             log = shell.directory / "serve.log"
-            wait_until(lambda: log.exists() and "partitions taken over" in log.read_text(), merging.TIMEOUT, serve)
+            wait_until(lambda: log.exists() and log_events.TAKEN_OVER in log.read_text(), merging.TIMEOUT, serve)
             shell.expect(verify)
             self.wait_for_copies(log.read_text)
             add_partitions(self.eu, ORDERS, PARTITIONS + 1)

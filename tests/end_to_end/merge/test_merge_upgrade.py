@@ -4,7 +4,7 @@ import os
 import unittest
 from unittest import mock
 
-from tests.end_to_end import admin, copying, released
+from tests.end_to_end import admin, copying, log_events, released
 from tests.end_to_end.merge import merge_case, merging
 from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, values, write
 from tests.end_to_end.merge.merge_service import Service, entry
@@ -27,7 +27,7 @@ class Upgrade(merge_case.MergeCase):
         words = merging.arguments(SOURCE, self.listener, *arguments, "--session-timeout", "6s")
         instance = merging.start(*words, program=program)
         self.addCleanup(instance.kill)
-        wait_until(lambda: "partitions taken over" in instance.log(), merging.TIMEOUT, "an assignment")
+        wait_until(lambda: log_events.TAKEN_OVER in instance.log(), merging.TIMEOUT, "an assignment")
         return instance
 
     @staticmethod
@@ -86,7 +86,7 @@ class Upgrade(merge_case.MergeCase):
             wait_until(has_uncommitted_records, merging.TIMEOUT, "records behind the commits")
             instance.kill()
         self.assertEqual(load.terminate(), 0, load.log_tail())
-        self.assertIn("found records at the destination", merging.once(SOURCE, self.listener, topic, "--group", topic))
+        self.assertIn(log_events.RECOGNIZED_RECORDS, merging.once(SOURCE, self.listener, topic, "--group", topic))
         self.assertEqual(values(DESTINATION, topic), values(SOURCE, topic))
         exit_code, output = copying.run("verify", SOURCE, DESTINATION, topic, "--merged", "--group", topic)
         self.assertEqual(exit_code, 0, output)

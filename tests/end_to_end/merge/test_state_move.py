@@ -4,7 +4,7 @@ import re
 import shlex
 import unittest
 
-from tests.end_to_end import admin, kafka
+from tests.end_to_end import admin, kafka, log_events
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.state_case import FALLBACK, SOURCE, TIMEOUT, USUAL, StateCase
 from tests.end_to_end.reserving_kafka import VERSION, restart
@@ -24,7 +24,7 @@ class Move(StateCase):
         restart(self.hub, 2, reserves=True)
         merge = merging.start(*shlex.split(once))
         self.addCleanup(merge.kill)
-        wait_until(lambda: "only some of the destination's brokers" in merge.log(), TIMEOUT, "a first start to wait")
+        wait_until(lambda: log_events.ONLY_SOME_BROKERS in merge.log(), TIMEOUT, "a first start to wait")
         merge.kill()
         self.assertFalse(self.exists(USUAL) or self.exists(FALLBACK))
         restart(self.hub, 2, reserves=False)

@@ -4,7 +4,7 @@ import json
 import types
 import unittest
 
-from tests.end_to_end import admin, copying, kafka, source_topics
+from tests.end_to_end import admin, copying, kafka, log_events, source_topics
 from tests.end_to_end.mirror import histories
 from tests.end_to_end.mirror.backfill_case import FORCED, TIMEOUT, Backfill
 from tests.support import ports
@@ -160,7 +160,7 @@ class ThreeSites(unittest.TestCase):
             self.addCleanup(mirror.kill)
         # Of a site's five topics, three have passed each other site.
         for mirror in mirrors.values():
-            wait_until(lambda one=mirror: one.log().count(": left out: ") == 3, TIMEOUT, "the returning topics")
+            wait_until(lambda one=mirror: one.log().count(log_events.TOPIC_LEFT_OUT) == 3, TIMEOUT, "those topics")
         with sites["a"].connect() as connection:
             names = {topic["name"] for topic in connection.call("Metadata", 9, {"topics": None})["topics"]}
         expected = {"orders", "b-orders", "c-orders", "b-c-orders", "c-b-orders"}

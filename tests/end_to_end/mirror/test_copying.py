@@ -6,7 +6,7 @@ import subprocess
 import unittest
 import urllib.request
 
-from tests.end_to_end import copying, kafka
+from tests.end_to_end import copying, kafka, log_events
 from tests.end_to_end.versions import IS_LONG, long_only
 from tests.support import kafka_batch, ports
 from tests.support.mirrorpid import Mirrorpid, program
@@ -242,7 +242,7 @@ class Copying:
         limit = ("--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", "max.message.bytes=1000")
         self.destination.tool("ConfigCommand", "--bootstrap-server", self.destination.bootstrap[0], *limit)
         produce(self.source, topic, [(b"k", bytes(100_000))])
-        wait_until(lambda: "more than the destination takes" in mirror.log(), TIMEOUT, "a line about it")
+        wait_until(lambda: log_events.TOO_LARGE in mirror.log(), TIMEOUT, "a line about it")
         self.wait_copied(topic)  # the mirror keeps the source's limit there
 
     def test_records_that_expired_before_they_were_copied_are_counted(self):

@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from tests.end_to_end import admin, copying, kafka, kafka_jars, relays, source_topics
+from tests.end_to_end import admin, copying, kafka, kafka_jars, log_events, relays, source_topics
 from tests.end_to_end.merge.merge_service import entry
 from tests.end_to_end.mirror import histories
 from tests.end_to_end.mirror.mirror_service import MirrorService
@@ -366,8 +366,9 @@ class Paths(AccessTest):
         histories.write(self.a, "holes", 1, 4000)
         mirror = copying.Mirror(self.a, self.b.relayed, "holes")
         self.addCleanup(mirror.kill)
-        decision = wait_until(lambda: re.search("pipelining holes|not pipelined", mirror.log()), TIMEOUT, "a decision")
-        self.assertEqual(decision[0], "not pipelined")
+        decisions = f"{log_events.PIPELINED}|{log_events.NOT_PIPELINED}"
+        decision = wait_until(lambda: re.search(decisions, mirror.log()), TIMEOUT, "a decision")
+        self.assertEqual(decision[0], log_events.NOT_PIPELINED)
         wait_until(lambda: self.b.end_offset("holes", 0) > 100, TIMEOUT, "the copy to go on")
 
 

@@ -12,7 +12,7 @@ import types
 import unittest
 from unittest import mock
 
-from tests.end_to_end import copying, jvm, secured, source_topics
+from tests.end_to_end import copying, jvm, log_events, secured, source_topics
 from tests.end_to_end.versions import long_only
 from tests.support.authority import Authority
 from tests.support.process import temporary_directory, wait_until
@@ -127,7 +127,7 @@ class MskIam(unittest.TestCase):
         self.aws.statuses = itertools.repeat(503)
         output = self.run_mirror(1, *arguments)
         self.assertIn("HTTP 503", output)
-        self.assertNotRegex(output, "authentication failed|kafka-cluster:")
+        self.assertNotRegex(output, f"{log_events.FAILED_LOGIN}|kafka-cluster:")
 
     def test_a_mirror_outlives_three_rotations_that_change_its_principal(self):
         self.aws.lifetime, self.aws.principal = 12, lambda number: f"session-{number}"
@@ -143,7 +143,7 @@ class MskIam(unittest.TestCase):
     def test_wrong_or_missing_credentials_are_named(self):
         arguments = [*self.arguments("refused"), "--once"]
         with mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID="KEY0", AWS_SECRET_ACCESS_KEY=MARK):
-            self.assertIn("authentication failed", self.run_mirror(1, *arguments))
+            self.assertIn(log_events.FAILED_LOGIN, self.run_mirror(1, *arguments))
         with mock.patch.dict(os.environ, AWS_CONTAINER_CREDENTIALS_FULL_URI=""):
             self.assertRegex(self.run_mirror(1, *arguments), "no AWS credentials were found. Tried: AWS_ACCESS_KEY_ID")
 

@@ -7,7 +7,7 @@ import re
 import threading
 import unittest
 
-from tests.end_to_end import admin, kafka
+from tests.end_to_end import admin, kafka, log_events
 from tests.end_to_end.served_file import TIMEOUT, ServedFile
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.versions import long_only
@@ -163,7 +163,8 @@ class OneFile(unittest.TestCase):
         merge = {"name": "hub", "source": self.b.settings(), "topics": ["orders"], "into": "all-orders"}
         hub = ServedFile(self, {"destination": self.b.settings(), "merges": [merge]})
         hub.serve()
-        wait_until(lambda: "all-orders: left out" in self.service.log(), TIMEOUT, "the mirror to meet the topic")
+        left_out = f"all-orders{log_events.TOPIC_LEFT_OUT}"
+        wait_until(lambda: left_out in self.service.log(), TIMEOUT, "the mirror to meet the topic")
         self.wait_until_ready(self.b, self.a)
         self.file.run("verify")
         findings = self.file.report("promote", "--yes")["findings"]

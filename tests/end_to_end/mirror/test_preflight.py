@@ -6,7 +6,7 @@ import re
 import shlex
 import unittest
 
-from tests.end_to_end import admin, kafka, relays, secured
+from tests.end_to_end import admin, kafka, log_events, relays, secured
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import warnings
 from tests.proxy.test_commands import run
@@ -184,7 +184,7 @@ class Preflight(unittest.TestCase):
         for command in (*commands, ["check", "--connect", *self.config(client, topics=["t"])]):
             with self.subTest(command[:2]):
                 _, err = self.expect(1, *command)
-                self.assertIn("authentication failed", err)
+                self.assertIn(log_events.FAILED_LOGIN, err)
                 self.assertNotRegex(err, "retrying|made-up-wrong")
 
     def test_every_topic_that_cannot_be_copied_is_reported_once(self):

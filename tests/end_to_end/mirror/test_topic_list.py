@@ -6,7 +6,7 @@ import signal
 import time
 import unittest
 
-from tests.end_to_end import admin, source_topics
+from tests.end_to_end import admin, log_events, source_topics
 from tests.end_to_end.mirror.topic_list_case import TIMEOUT, TopicListCase, write
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.support import mirrorpid
@@ -79,7 +79,7 @@ class TopicList(TopicListCase):
     def test_the_second_wave_of_a_failover_fails_with_the_rewind(self):
         self.overtake("waves")
         self.call(1, f"failover {self.lost} waves-out --yes")
-        self.mirror.wait_for(lambda: "no longer mirrored" in self.mirror.log(), "the mirror to notice")
+        self.mirror.wait_for(lambda: log_events.DESELECTED in self.mirror.log(), "the mirror to notice")
         findings = self.call(1, f"failover {self.lost} waves-in --yes")
         self.find(findings, "overtaken", "waves-out")
         self.follow(self.find(findings, "rewind", "waves"))
@@ -106,7 +106,7 @@ class TopicList(TopicListCase):
         began = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
         self.call(0, f"failover {self.forth} tested --yes --accept source_responds")
         ended = datetime.datetime.now(datetime.UTC)
-        wait_until(lambda: "all topics are promoted" in mirror.log(), TIMEOUT, "the mirror to notice")
+        wait_until(lambda: log_events.ALL_PROMOTED in mirror.log(), TIMEOUT, "the mirror to notice")
         mirror.terminate()
         write(self.a, "tested", 500)
         message = self.find(self.call(0, f"failover {self.lost} tested --yes"), "promoted", "tested")["message"]

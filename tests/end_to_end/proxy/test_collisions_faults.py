@@ -9,7 +9,7 @@ import random
 import time
 import unittest
 
-from tests.end_to_end import collisions, salted_load, shared_clusters, topic_reader
+from tests.end_to_end import collisions, log_events, salted_load, shared_clusters, topic_reader
 from tests.end_to_end.collisions import CONFIGS, FIRST, IS_LONG, PID_LIMIT, REGION, SECOND, SEED
 from tests.end_to_end.collisions import Judgement, Proxy, sources
 from tests.end_to_end.salted_load import BY_ID, BY_NAME, NOT_ENOUGH_REPLICAS, OLD, Identity, Load
@@ -195,7 +195,7 @@ class Faults(unittest.TestCase):
             wait_until(lambda: answers.append(self.send(other, mixed)) or answers[-1][1] == 0, 60, "the salted batch")
             self.assertEqual({answer[0] for answer in answers}, {NOT_ENOUGH_REPLICAS})
             # Also when a write has failed for good, and not only while one is under way.
-            wait_until(lambda: "cannot write to the state topic" in proxy.log(), 60, "a write to fail")
+            wait_until(lambda: log_events.STATE_NOT_WRITTEN in proxy.log(), 60, "a write to fail")
             owner = connect(FIRST)
             for sequence, client in enumerate((OLD, BY_NAME, BY_ID)):
                 with self.subTest(client=client):

@@ -4,7 +4,7 @@ import contextlib
 import socket
 import unittest
 
-from tests.end_to_end import kafka
+from tests.end_to_end import kafka, log_events
 from tests.end_to_end.collisions import check_built
 from tests.end_to_end.proxy.producer_load import JavaLoad, LibrdkafkaLoad
 from tests.end_to_end.programs import endpoint
@@ -55,22 +55,22 @@ class UnderLoad(unittest.TestCase):
         both = [Source("staying", "MkU3OEVBNTcwNTJENDM2Qg"), Source("leaving", "q1Sh-9_ISia_zwGINzRvyQ")]
         with Mirrorpid(both, self.destination.bootstrap, extra={"mirrors": [mirror]}) as proxy:
             staying, leaving = self.start_loads(proxy)
-            connected = lambda: proxy.log().count("connected to a broker source=staying")  # noqa: E731
+            connected = lambda: proxy.log().count(f"{log_events.CONNECTED} source=staying")  # noqa: E731
             before = connected()
 
-            self.change(proxy, "configuration not taken", "version: 1\nsources: 7\n")
+            self.change(proxy, log_events.NOT_RELOADED, "version: 1\nsources: 7\n")
             self.wait_for_more(staying, leaving)
 
             proxy.sources = {"staying": both[0]}
             mirror["topics"] = ["one", "two"]
-            self.change(proxy, "configuration taken")
+            self.change(proxy, log_events.RELOADED)
             wait_until(lambda: not self.is_open(both[1].listen_port), TIMEOUT, "the removed source's port to close")
             self.wait_for_more(staying)
             for topic in mirror["topics"]:
                 wait_until(lambda: self.copied(topic) == 100, TIMEOUT, f"the copy of {topic}")
 
             proxy.sources = {source.name: source for source in both}
-            self.change(proxy, "configuration taken")
+            self.change(proxy, log_events.RELOADED)
             self.wait_for_more(staying, leaving)
             self.assertEqual(connected(), before)
             for load in (staying, leaving):

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import unittest
 
-from tests.end_to_end import admin, kafka, salted_load
+from tests.end_to_end import admin, kafka, log_events, salted_load
 from tests.end_to_end.collisions import CONFIGS, FIRST, REGION, SECOND, SEED, Judgement, Proxy, check_built
 from tests.end_to_end.merge import merge_case, merge_service
 from tests.end_to_end.switch import applications
@@ -99,7 +99,7 @@ class Hub:
     def renew_certificate(self):
         self._mount_certificate("renewed")
         for instance in self.instances:
-            wait_for_log(instance, "configuration taken", seconds=TIMEOUT)
+            wait_for_log(instance, log_events.RELOADED, seconds=TIMEOUT)
 
     def restart(self, instance):
         """The stop fails if it loses a response."""

@@ -14,7 +14,7 @@ import urllib.request
 import time
 import unittest
 
-from tests.end_to_end import admin, kafka
+from tests.end_to_end import admin, kafka, log_events
 from tests.end_to_end.topic_reader import RegistrationKey, StateTopic, text_of
 from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch, kafka_wire, mirrorpid, ports, state_records
@@ -377,11 +377,11 @@ class Loading(StateTopicCase):
         sources = [Source("a", FIRST), Source("b", SECOND)]
         with self.proxy(*sources, partitions=self.PARTITIONS) as proxy:
             log = proxy.stop()
-            (line,) = [line for line in log.splitlines() if "state topic loaded" in line]
+            (line,) = [line for line in log.splitlines() if log_events.STATE_LOADED in line]
             print(f"\n{line}")
             listed = self.list(proxy)["assignments"]
         self.assertIn(f" salted={count} ", line)
-        self.assertLess(log.index("state topic loaded"), log.index("serving listeners="))
+        self.assertLess(log.index(log_events.STATE_LOADED), log.index("serving listeners="))
         self.assertLess(int(line.rpartition("milliseconds=")[2]), 120_000)
         self.assertEqual(len(listed), count)
         self.assertEqual(sum(end_offsets(self.topic).values()), count + 2 * self.PARTITIONS)
@@ -444,7 +444,7 @@ class Following(StateTopicCase):
             proxy.extra["destination"]["bootstrap_servers"] = cluster.bootstrap
             proxy.extra["log"] = {"level": "info"}
             proxy.replace_config()
-            wait_until(lambda: "configuration taken" in proxy.log(), START_SECONDS, "the correction")
+            wait_until(lambda: log_events.RELOADED in proxy.log(), START_SECONDS, "the correction")
             self.assertIn("superseded by a newer one", proxy.log())
             self.assertEqual(self.readiness(proxy), 200)
 

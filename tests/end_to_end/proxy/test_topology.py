@@ -9,7 +9,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from tests.end_to_end import kafka, programs, salted_load
+from tests.end_to_end import kafka, log_events, programs, salted_load
 from tests.end_to_end.proxy.test_broker_cases import batch, produce
 from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import IS_LONG, on_each_version
@@ -113,7 +113,7 @@ class OneNode(TopologyCase):
             for client in clients:
                 self.assertEqual(client.sock.recv(1), b"")
                 client.close()
-            self.assertNotIn("with requests unanswered", proxy.log())
+            self.assertNotIn(log_events.UNANSWERED_REQUESTS, proxy.log())
 
     def test_an_outage_is_outlived_by_a_proxy_that_was_there_and_by_those_that_start_in_it(self):
         self.cluster.create_topic("outage")

@@ -2,6 +2,7 @@
 
 import signal
 
+from tests.end_to_end import log_events
 from tests.end_to_end.mirror.cutover.kills import guarded_copy
 from tests.end_to_end.mirror.cutover.suite import scenario
 
@@ -73,7 +74,7 @@ def a_promotion_wakes_after_another_at(drill, step):
     paused = pause_at(drill, step, "promote")
     drill.call("promote")
     assert_wakes_without_effect(drill, paused, 1)
-    drill.assertNotIn("the source accepts writes", paused.text())
+    drill.assertNotIn(log_events.SOURCE_WRITABLE, paused.text())
     drill.assert_promoted()
 
 

@@ -2,7 +2,7 @@
 
 import re
 
-from tests.end_to_end import admin
+from tests.end_to_end import admin, log_events
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.versions import long_only
@@ -64,7 +64,7 @@ class Cases(Case):
         middle.create_topic(self.topic)
         self.use(middle, last)
         second_hop = self.start()
-        self.wait(lambda: "partitions taken over" in second_hop.log(), "the second hop to start")
+        self.wait(lambda: log_events.TAKEN_OVER in second_hop.log(), "the second hop to start")
         self.wait_copied()
         self.use(first, middle)
         self.start("--accept", "topic_in_use")  # the topic exists so that the second hop sees the padding arrive

@@ -1,0 +1,23 @@
+"""Events that leave no state, exit code or finding, so that a long test can only find them in the log.
+
+tests/scripts/test_log_events.py fails in CI when the program words one differently."""
+
+ALL_PROMOTED = "all topics are promoted"
+CONNECTED = "connected to a broker"
+DESELECTED = "no longer mirrored"
+FAILED_LOGIN = "authentication failed"
+NOT_JUDGED = "not judged"
+NOT_PIPELINED = "not pipelined"
+NOT_RELOADED = "configuration not taken"
+ONLY_SOME_BROKERS = "only some of the destination's brokers"
+PIPELINED = "pipelining holes"
+RECOGNIZED_RECORDS = "found records at the destination"
+RELOADED = "configuration taken"
+SOURCE_WRITABLE = "the source accepts writes"
+STATE_LOADED = "state topic loaded"
+STATE_NOT_WRITTEN = "cannot write to the state topic"
+TAKEN_OVER = "partitions taken over"
+TOO_LARGE = "more than the destination takes"
+TOPIC_LEFT_OUT = ": left out"
+UNANSWERED_REQUESTS = "with requests unanswered"
+UNREACHABLE = "cannot reach"
