@@ -197,9 +197,9 @@ Async<> DestinationAdmin::raise_limits(const SourceTopic& source, const kafka::T
   const bool is_created = is_created_by_merge(*destination.config);
   auto retention = settings_to_keep(*destination.config, needs);
   // The needed retention.bytes is a sum, so topics that are merged into each other would raise it without end.
-  if (!is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0 &&
-      co_await is_fed_by_merges(source))
-    retention.erase("retention.bytes");
+  const bool raises_size =
+      !is_created && retention.contains("retention.bytes") && retention_limit(needs, "retention.bytes") >= 0;
+  if (raises_size && co_await is_fed_by_merges(source)) retention.erase("retention.bytes");
   if (!retention.empty()) co_await alter(source.name, destination, retention);
   // That limit is not lowered for another owner's topic.
   const auto erasure = settings_to_erase(*destination.config, needs);
