@@ -84,7 +84,8 @@ Async<> fill(kafka::Client& client, kafka::TopicPartition partition, const Recor
 }
 
 Async<> require_setting(kafka::Client& client, const std::string& name, const std::string& policy) {
-  for (const auto& entry : co_await client.describe_config_at_leaders(name))
+  const auto configs = co_await client.describe_config_at_leaders(name);
+  for (const auto& entry : configs)
     if (entry.second.value("cleanup.policy") != policy)
       throw kafka::Error(kafka::Code::no_response,
                          fmt::format("broker {} has old settings of '{}'", entry.first, name));

@@ -233,7 +233,8 @@ Async<Configs> ignored_settings(kafka::Client& destination, std::string topic, C
   std::vector<Async<kafka::TopicConfig>> pending;
   for (const auto& broker : destination.metadata().brokers)
     pending.push_back(destination.describe_config_at(broker.first, topic));
-  for (const auto& config : co_await gather(std::move(pending)))
+  const auto configs = co_await gather(std::move(pending));
+  for (const auto& config : configs)
     std::erase_if(values, [&](const auto& one) { return has_setting(config, one.first, one.second); });
   if (values.empty()) throw RetriableError(fmt::format("a leader of {} does not report the new {}", topic, first_key));
   co_return values;

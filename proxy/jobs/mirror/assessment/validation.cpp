@@ -78,8 +78,8 @@ Async<> find_producers(const Facts& facts, kafka::Client& source, TopicFacts& to
       filter.producer_ids.insert(producer.producer_id);  // it has ended a transaction here
   }
   if (filter.producer_ids.empty() || topic.fence.has_acl || !facts.request.fences) co_return;
-  for (const auto& transaction : co_await source.transactions(filter))
-    topic.fence.transactional_ids.insert(transaction.id);
+  const auto transactions = co_await source.transactions(filter);
+  for (const auto& transaction : transactions) topic.fence.transactional_ids.insert(transaction.id);
 }
 
 Async<> note_growth(kafka::Client& destination, TopicFacts& topic, std::int32_t index) {

@@ -181,7 +181,8 @@ void Drain::require_no_own_commits() {
 // A transaction's marker can reach the topics before it reaches the group's coordinator.
 Async<> Drain::require_no_pending_offsets(const kafka::Group& group) {
   if (group.type == kafka::GroupType::share || !matches(clusters_.config.groups, group.id)) co_return;
-  for (const auto& topic : co_await clusters_.source.topics_with_pending_offsets(group))
+  const auto topics = co_await clusters_.source.topics_with_pending_offsets(group);
+  for (const auto& topic : topics)
     if (settings_.contains(topic)) throw RetriableError("group " + group.id + " has offsets in an open transaction");
 }
 

@@ -37,7 +37,8 @@ Async<> Fence::refuse_markers(const Targets& targets) {
 Async<> Fence::require_closed(const Target& target) {
   if (!target.original) co_return;
   co_await ownership_.own(target);
-  for (const auto& entry : co_await client_.describe_config_at_leaders(target.name))
+  const auto configs = co_await client_.describe_config_at_leaders(target.name);
+  for (const auto& entry : configs)
     if (entry.second.value(fence_key) != "0")
       throw RetriableError("somebody has lifted the fence on " + target.name +
                            ": pause tools that manage its settings");
@@ -92,7 +93,8 @@ Async<> Fence::restore(const Target& target, bool releases, std::set<std::string
   co_await client_.alter_config(target.name, changes, kafka::AdminMode::apply, seen.guard);
   if (!releases) co_return;
   co_await client_.scheduler().sleep(500ms);  // an interrupted request for the fence may have gone to another broker
-  for (const auto& [node, config] : co_await client_.describe_config_at_leaders(target.name))
+  const auto configs = co_await client_.describe_config_at_leaders(target.name);
+  for (const auto& [node, config] : configs)
     if (const auto owner = fence_owner_in(config); owner == target.owner || (owner.empty() && is_fenced(config)))
       throw RetriableError(fmt::format("broker {} still reports the fence on {}", node, target.name));
 }

@@ -81,7 +81,8 @@ Async<> TransactionWatch::require_quiet(const FenceTargets& targets) {
 
 Async<> TransactionWatch::report_unfinished(const FenceTargets& targets, Report& report) {
   const kafka::TransactionFilter unfinished;
-  for (const auto& transaction : co_await client_.transactions(unfinished))
+  const auto transactions = co_await client_.transactions(unfinished);
+  for (const auto& transaction : transactions)
     if (involves(transaction, targets))
       report.warn(found::transaction_hangs, {transaction.id},
                   "began a transaction at the old source that the fence keeps from ending",

@@ -156,8 +156,8 @@ Async<std::string> replica_refusal(kafka::Client& destination, std::string topic
   const kafka::FetchRequest request{co_await destination.offset(partition, OffsetSpec::high_watermark)};
   for (const auto deadline = scheduler.now() + std::chrono::seconds(20);;) {
     try {
-      for (const auto& replica : co_await replicas_of(destination, partition))
-        co_await destination.fetch(partition, replica, request);
+      const auto replicas = co_await replicas_of(destination, partition);
+      for (const auto& replica : replicas) co_await destination.fetch(partition, replica, request);
       co_return "";
     } catch (const kafka::Error& error) {
       if (error.code() != kafka::Code::not_leader_or_follower)
