@@ -47,7 +47,7 @@ case $* in
   *) echo "demo.sh: unknown arguments '$*'. Use $usage" >&2 && exit 2 ;;
 esac
 
-targets=(mirrorpid_demo) minutes="3 to 5"
+targets=(mirrorpid_demo) minutes="3 to 6"
 # An outdated program must not stay where `cmake --install` would take it from.
 [ ! -e build/release/mirrorpid ] || targets+=(mirrorpid)
 if [ "$*" = --kafka ]; then
