@@ -21,6 +21,8 @@ _BUILD_OPTIONS = (
     # The tests need a release's behaviour and not its speed, so they take the quickest build: clang, unoptimised.
     "-DCMAKE_CXX_COMPILER=clang++-22",
     "-DCMAKE_BUILD_TYPE=None",
+    # 0.11 leaves the linker to clang, and Debian 12's damages a librdkafka that GCC 16 has built.
+    f"-DCMAKE_PROJECT_INCLUDE={REPOSITORY / 'cmake/standard_library.cmake'}",
     "-DWARNINGS_ARE_ERRORS=OFF",  # newer compilers may warn about code that can no longer be changed
 )
 
