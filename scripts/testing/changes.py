@@ -182,6 +182,9 @@ def describe(chosen: dict[str, dict[str, set[str]]]) -> list[str]:
 
 def main() -> None:
     changed = set(sys.stdin.buffer.read().decode(errors="replace").split("\0")) - {""}
+    if not changed:
+        print("No file has changed. To include earlier commits, name one: ./test.sh --changed HEAD~3")
+        return
     try:
         sources = read_sources()
     except SyntaxError as error:

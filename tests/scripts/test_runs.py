@@ -175,6 +175,8 @@ class Runs(unittest.TestCase):
         return re.findall(r"(?m)^  (\S+)$", output)
 
     def test_committed_uncommitted_and_new_files_count_as_changes(self):
+        self.assertIn("No file has changed", self.run_script("--changed"))
+        self.write("NOTES.md", "")
         self.assertIn("No long test covers them", self.run_script("--changed"))
         self.git("checkout", "--quiet", "-b", "work")
         self.write("tests/fuzz/corpus/one/new", "")
