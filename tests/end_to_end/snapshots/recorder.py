@@ -19,6 +19,8 @@ _VARYING = [
     (r"127\.0\.0\.1:\d+", "ADDRESS"),
     (r"(?<=version=)\S+|(?<=^mirrorpid )\d\S+$", "VERSION"),
     (r"(?<=blocked for )[\d.]+ s|\d[\w. ]*(?= ago\))", "DURATION"),
+    # A dry run's estimate includes the round trips that it has measured.
+    (r"(?<= markers[;:] )\d[\w. ]*(?=, )", "DURATION"),
 ]
 
 
