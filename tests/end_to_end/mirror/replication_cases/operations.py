@@ -7,6 +7,7 @@ from tests.end_to_end.mirror.replication_cases import logs
 from tests.end_to_end.mirror.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.mirror.replication_cases.topic_records import RECORDS_TOPIC
 from tests.end_to_end.versions import long_only
+from tests.support import kafka_batch
 from tests.support.process import wait_until
 
 
@@ -50,7 +51,16 @@ class Cases(Case):
         mirror = self.start()
         self.wait_copied()
         admin.alter_configs(self.source, self.topic, {"cleanup.policy": "delete"})
-        logs.produce(self.source, self.topic, [(None, b"value")])
+        batch = kafka_batch.build([(None, b"value")], timestamp=logs.now())
+        data = [{"name": self.topic, "partition_data": [{"index": 0, "records": batch}]}]
+
+        def is_accepted():
+            """A broker reports a new setting before its log has it, and until then refuses the record."""
+            with self.source.connect() as connection:
+                (topic,) = connection.call("Produce", 9, {"topic_data": data})["responses"]
+            return topic["partition_responses"][0]["error_code"] == 0
+
+        wait_until(is_accepted, TIMEOUT, "the source to accept a record without a key")
         self.wait_copied()
         self.assert_copied()
         self.assertEqual(mirror.terminate(), 0)
