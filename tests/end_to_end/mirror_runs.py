@@ -4,6 +4,7 @@ import contextlib
 import signal
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, copying
 from tests.support.process import Process, temporary_directory, wait_until
 
@@ -79,7 +80,7 @@ class MirrorRunTest(unittest.TestCase):
         wanted = wait_until(source_ends, TIMEOUT, f"the end offsets of {topic}")
 
         def is_copied():
-            self.assertFalse(f"stopped {topic}-" in mirror.log(), f"{topic} has stopped")
+            self.assertFalse(f"{log_events.PARTITION_STOPPED}{topic}-" in mirror.log(), f"{topic} has stopped")
             ends = end_offsets(self.destination, topic)
             return all(ends.get(partition) is not None and ends[partition] >= end for partition, end in wanted.items())
 

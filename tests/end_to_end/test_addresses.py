@@ -4,6 +4,7 @@ import subprocess
 import types
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, copying, kafka, reserving_kafka, source_topics
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.relays import RelayedCluster
@@ -103,7 +104,7 @@ class FirstStart(Case):
         proxy.stop()
         proxy.cluster_id = None
         proxy.launch()
-        peers.wait_for_log(proxy, " serving ")
+        peers.wait_for_log(proxy, f" {log_events.SERVING} ")
 
     def test_a_source_without_a_coordinator_is_named_with_its_setting(self):
         message = "needs as many brokers as offsets.topic.replication.factor=3"
@@ -189,7 +190,7 @@ class WhileRunning(Case):
         hub.relays[1].target = address
         self.assertEqual(0, proxy.check().returncode)
         proxy.launch()
-        peers.wait_for_log(proxy, " serving ")
+        peers.wait_for_log(proxy, f" {log_events.SERVING} ")
 
     def test_a_restart_with_cluster_id_does_not_adopt_the_cluster_at_the_hubs_address(self):
         service, names = self.start("restart")

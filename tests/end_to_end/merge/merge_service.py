@@ -5,6 +5,7 @@ import signal
 import subprocess
 import urllib.request
 
+from tests.end_to_end import log_events
 from tests.end_to_end.merge.merging import TIMEOUT
 from tests.support import mirrorpid, ports, prometheus
 from tests.support.process import wait_until
@@ -75,11 +76,11 @@ class Service(mirrorpid.Mirrorpid):
         return prometheus.scrape(self.admin_port)
 
     def reload(self, merges):
-        taken = self.log().count("configuration taken")
+        taken = self.log().count(log_events.RELOADED)
         self.extra["merges"] = merges
         self.replace_config()
         self.process.send_signal(signal.SIGHUP)
-        self.wait_for(lambda: self.log().count("configuration taken") > taken, "the reload")
+        self.wait_for(lambda: self.log().count(log_events.RELOADED) > taken, "the reload")
 
     def check(self, *options):
         """Runs `check --connect` on the file."""

@@ -9,6 +9,7 @@ import re
 import signal
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, kafka, programs, shared_clusters, source_topics
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.direct_copy import copy_directly
@@ -267,7 +268,8 @@ class Running(unittest.TestCase):
         arguments = merging.arguments(source, proxy.address("eu"), "starving-.*", "--memory", "8MiB")
         process = merging.start(*arguments, "--group", "starving")
         self.addCleanup(process.kill)
-        wait_until(lambda: "waiting starving-refused" in process.log(), merging.TIMEOUT, "the refusal")
+        refusal = f"{log_events.PARTITION_WAITS}starving-refused"
+        wait_until(lambda: refusal in process.log(), merging.TIMEOUT, "the refusal")
         source_topics.produce(source, "starving-healthy", source_topics.records(1))
         wait_until(lambda: merging.end_sum(destination, "starving-healthy") == 1, merging.TIMEOUT, "the healthy topic")
 

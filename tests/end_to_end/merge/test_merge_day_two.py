@@ -5,6 +5,7 @@ import subprocess
 import time
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, copying, kafka, source_topics
 from tests.end_to_end.merge import commands, merging
 from tests.end_to_end.merge.commands import PROBLEM
@@ -86,7 +87,7 @@ class DayTwo(unittest.TestCase):
         us["paused"] = ["orders"]
         file.reload()
         file.wait_for("status", text="[paused]")
-        wait_until(lambda: "merge ended" in service.log(), TIMEOUT, "the former merge to end")
+        wait_until(lambda: f"merge {log_events.ENDED}" in service.log(), TIMEOUT, "the former merge to end")
         US.write("orders", b"waiting")
         (topic,) = file.report("status", "--merge", "us")["merges"][0]["topics"]
         self.assertEqual((topic["state"], topic["lag_offsets"]), ("paused", 1))

@@ -4,6 +4,7 @@ import itertools
 import time
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, kafka, programs
 from tests.end_to_end.merge import merging, mirror_makers
 from tests.end_to_end.merge.commands import PROBLEM, Merge
@@ -132,7 +133,8 @@ class Replacement(unittest.TestCase):
             wait_until(lambda: "code=position_missing" in process.log(), merging.TIMEOUT, "the message")
             with self.subTest("status, while the merge creates its own topics"):
                 self.assertIn("position_missing", merge.codes(PROBLEM))
-            wait_until(lambda: process.log().count(" waiting shop-") >= len(FILLED), merging.TIMEOUT, "all to wait")
+            waits = f" {log_events.PARTITION_WAITS}shop-"
+            wait_until(lambda: process.log().count(waits) >= len(FILLED), merging.TIMEOUT, "all to wait")
             self.wait_for_traffic(process, self.site)
         self.assertEqual(ends(self.hub, prefix), copied)
 

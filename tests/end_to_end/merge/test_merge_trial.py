@@ -6,6 +6,7 @@ import shlex
 import subprocess
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, copying, kafka, secured, source_topics
 from tests.end_to_end.merge import faulty_destinations as faulty
 from tests.end_to_end.mirror.platforms import imitations
@@ -264,7 +265,7 @@ class RefusedSettings(FilteredCase):
     def test_the_proxy_drops_only_the_setting_that_is_refused(self):
         _filtered.platform = faulty.RefusesTopics(lambda configs, _: "min.insync.replicas" in configs)
         with self.proxy() as proxy:
-            wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
+            wait_until(lambda: f" {log_events.SERVING} " in proxy.process.log(), _TIMEOUT, "the start")
             self.assertRegex(proxy.stop(), r" warning .* configs=min.insync.replicas\n")
 
     def test_a_long_expiration_cannot_do_without_its_setting(self):
@@ -291,7 +292,7 @@ class RefusedSettings(FilteredCase):
         exit_code, result = self.trial(platform)
         self.assertEqual((exit_code, _shortfalls(result)), (3, {"positions": "fails"}), result)
         with self.proxy() as proxy:
-            wait_until(lambda: " serving " in proxy.process.log(), _TIMEOUT, "the start")
+            wait_until(lambda: f" {log_events.SERVING} " in proxy.process.log(), _TIMEOUT, "the start")
 
 
 class WithoutTopicIds(FilteredCase):

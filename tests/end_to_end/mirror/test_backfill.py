@@ -20,7 +20,7 @@ class WholeBackfill(Backfill):
         report = json.loads(next(line for line in output.splitlines() if line.startswith('{"trial"')))
         self.assertEqual(report["topics"][0]["backlog"], "backfill")
         self.assertEqual({row["step"]: row["result"] for row in report["trial"]}["backfill"], "works")
-        self.assertIn("topic=predicted phase=done", self.succeed("mirror", "predicted", "--once"))
+        self.assertIn(f"topic=predicted {log_events.FIRST_COPY_DONE}", self.succeed("mirror", "predicted", "--once"))
         self.assertTrue(histories.is_restored(self.destination, "predicted"))
         self.succeed("verify", "predicted")
 
@@ -87,7 +87,8 @@ class BrokerFailures(Backfill, unittest.TestCase):
             wait_until(lambda: self.replicas("waiting")[0][0] == stopped, TIMEOUT, "the reassignment to begin")
             mirror = copying.Mirror(self.source, self.destination, "waiting", "--rate", "100KiB")
             self.addCleanup(mirror.kill)
-            wait_until(lambda: "topic=waiting phase=done" in mirror.log(), TIMEOUT, "the end of the backfill")
+            done = f"topic=waiting {log_events.FIRST_COPY_DONE}"
+            wait_until(lambda: done in mirror.log(), TIMEOUT, "the end of the backfill")
         finally:
             self.destination.start(stopped)
 

@@ -190,7 +190,7 @@ class Copying:
         self.source.delete_topic(topic)
         self.source.create_topic(topic)
         produce(self.source, topic, [(b"k", b"new")] * 9)
-        wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
+        wait_until(lambda: f"{log_events.PARTITION_STOPPED}{topic}-0: " in mirror.log(), TIMEOUT, "the stop")
         self.assertIn("[diverged]", copying.run("status", self.source, self.destination, topic)[1])
         self.assertEqual(self.destination.end_offset(topic, 0), 3)
         self.destination.delete_topic(topic)
@@ -228,7 +228,7 @@ class Copying:
         self.source.create_topic(topic)
         produce(self.source, topic, [(b"k", b"v")] * 3)
         mirror = self.start(topic)  # which knows nothing of the first one
-        wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
+        wait_until(lambda: f"{log_events.PARTITION_STOPPED}{topic}-0: " in mirror.log(), TIMEOUT, "the stop")
         self.assertIn("recreated", mirror.log())
         self.assertEqual(self.destination.end_offset(topic, 0), 10)
 
@@ -385,7 +385,7 @@ class AnyVersion:
             self.source.delete_topic(topic)
             create(topic, 2)
         for topic in topics:
-            wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
+            wait_until(lambda: f"{log_events.PARTITION_STOPPED}{topic}-0: " in mirror.log(), TIMEOUT, "the stop")
             self.destination.delete_topic(topic)
         for topic in topics:
             self.wait_copied(topic)

@@ -12,6 +12,7 @@ import subprocess
 import time
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, copying, kafka, programs, secured
 from tests.end_to_end.mirror import compacted_topics, histories
 from tests.end_to_end.mirror.hole_load import HoleLoad
@@ -84,7 +85,7 @@ class Faults(unittest.TestCase):
         """Makes a hidden topic visible, and returns when its first copy enters the phase."""
         secured.allow(self.source, {secured.TOPIC: [ALL_OPERATIONS]}, "User:*", topic)
         # An instance does not log a phase if it loses the response to the write of the topic record.
-        lines = [f"topic={topic} phase={later}" for later in (*phases[phases.index(phase) :], "done")]
+        lines = [f"topic={topic} {log_events.PHASE}{later}" for later in (*phases[phases.index(phase) :], "done")]
 
         def log():
             return "".join(instance.log() for instance in self.instances)
@@ -192,12 +193,12 @@ class Faults(unittest.TestCase):
     def test_who_asks_twice_for_the_end_does_not_wait_for_a_source_that_hangs(self):
         self.start_instance()
         mirror = self.instances[0]
-        wait_until(lambda: "partitions taken over" in mirror.log(), TIMEOUT, "its partitions")
+        wait_until(lambda: log_events.TAKEN_OVER in mirror.log(), TIMEOUT, "its partitions")
         self.hang_the_source()
         for number in (signal.SIGINT, signal.SIGTERM):
             mirror.send_signal(number)
         self.assertEqual(mirror.wait(TIMEOUT), 1)
-        self.assertIn("second signal", mirror.log())
+        self.assertIn(log_events.SECOND_SIGNAL, mirror.log())
 
     def test_a_source_that_is_lost_does_not_hold_up_the_end(self):
         """Nor the commit that it never answered."""
@@ -211,11 +212,11 @@ class Faults(unittest.TestCase):
 
         wait_until(has_all_topics, TIMEOUT, "a commit for each topic")
         self.source.pause(1)
-        wait_until(lambda: "partitions handed over" in mirror.log(), TIMEOUT, "the end of its membership")
+        wait_until(lambda: log_events.HANDED_OVER in mirror.log(), TIMEOUT, "the end of its membership")
         self.source.kill(1)
         self.addCleanup(self.source.start, 1)
         self.assertEqual(mirror.terminate(), 0)
-        self.assertIn("the latest group offsets are not synced", mirror.log())
+        self.assertIn(log_events.OFFSETS_NOT_SYNCED, mirror.log())
 
     def test_nothing_is_lost_doubled_or_moved(self):
         print(f"seed {SEED}, {EVENTS} events", flush=True)
@@ -238,7 +239,7 @@ class Faults(unittest.TestCase):
         for _ in range(2):
             self.start_instance()
         wait_until(lambda: self.destination.metadata("plain")["error_code"] == 0, TIMEOUT, "the first topic")
-        wait_until(lambda: any("pipelining holes" in one.log() for one in self.instances), TIMEOUT, "pipelining")
+        wait_until(lambda: any(log_events.PIPELINED in one.log() for one in self.instances), TIMEOUT, "pipelining")
         events = [
             self.kill_an_instance,
             self.pause_an_instance,
@@ -287,7 +288,7 @@ class Faults(unittest.TestCase):
             self.assertEqual(instance.terminate(), 0, instance.log_tail())
             self.logs.append(instance.log())
         for log in self.logs:
-            self.assertNotIn(" error stopped ", log)
+            self.assertNotIn(f" error {log_events.PARTITION_STOPPED}", log)
         for topic in SEEDED.values():
             compacted_topics.assert_seeded(self, self.source, self.destination, topic)
         code, out = copying.run("verify", self.source, self.destination, *TOPICS, HOLES, "seeded-.*|backfilled-.*")

@@ -62,7 +62,7 @@ class Lineage(unittest.TestCase):
         self.assertEqual([(row["skipped"], row["differences"]) for row in mirror["partitions"]], [(100, 0)])
         self.assertEqual([row["source"] for row in mirror["groups"][0]["differences"]], [10])
         failover = self.expect(1, "failover", self.a, self.b, "late", "--yes", "--accept=source_responds")
-        self.assertIn("[group_before_start] group slow", failover)
+        self.assertRegex(failover, r"\[group_before_start\].*\bslow\b")
         self.assertEqual(admin.committed(self.b, "slow", "late"), {0: 100})
         self.expect(0, "mirror", self.b, self.c, "late", "--once", "--follow-log-start", "on")
         self.assertEqual(self.c.start_offset("late", 0), 0)

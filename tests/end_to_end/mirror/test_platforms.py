@@ -7,6 +7,7 @@ import subprocess
 import types
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, client_programs, copying, kafka, source_topics
 from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.versions import long_only
@@ -77,7 +78,7 @@ class Platforms(unittest.TestCase):
 
         exit_code, log = copying.run("mirror", self.source, self.destination, *options, "--once")
         self.assertEqual(exit_code == 0, copied == _ALL, log)
-        self.assertEqual("phase=done" in log, rows["compacted"]["seeding"], log)
+        self.assertEqual(log_events.FIRST_COPY_DONE in log, rows["compacted"]["seeding"], log)
         for kind in _ALL:
             exit_code, output = copying.run("verify", self.source, self.destination, f"{prefix}-{kind}")
             self.assertEqual(exit_code == 0, kind in copied, output + log)
@@ -100,7 +101,7 @@ class Platforms(unittest.TestCase):
 
     def test_apache_kafka(self):
         self.imitate(imitations.ApacheKafka())
-        self.assertIn("phase=done", self.compare("apache", {}, _ALL))
+        self.assertIn(log_events.FIRST_COPY_DONE, self.compare("apache", {}, _ALL))
 
     @long_only
     def test_msk_express(self):

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 from unittest import mock
 
+from tests.end_to_end import log_events
 from tests.end_to_end import kafka, released, source_topics
 from tests.end_to_end.topic_reader import read_batches
 from tests.proxy.peers import produce, wait_for_log
@@ -40,7 +41,7 @@ class Upgrade(unittest.TestCase):
         self.copy_transaction(old, 0)
         self.assertEqual((0, []), self.check(old))
         new = self.enterContext(Mirrorpid([source], hub.bootstrap, extra, args=["--join"], cluster_id=hub.cluster_id))
-        wait_for_log(new, " serving ")
+        wait_for_log(new, f" {log_events.SERVING} ")
         old.stop()
         self.copy_transaction(new, 1)
         first, second = read_batches(hub, "orders")[0]

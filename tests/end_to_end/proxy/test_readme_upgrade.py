@@ -6,6 +6,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, kafka, released
 from tests.end_to_end.served_file import TIMEOUT, ServedFile
 from tests.end_to_end.switch.clusters import DefaultCluster
@@ -94,7 +95,7 @@ class Upgrade(unittest.TestCase):
             file.run("check", "--connect")
         for file, old in zip(files, instances, strict=True):
             new = file.serve(options=["--join"])
-            wait_until(lambda new=new: " serving " in new.log(), TIMEOUT, "the new instance")
+            wait_until(lambda new=new: f" {log_events.SERVING} " in new.log(), TIMEOUT, "the new instance")
             self.wait_for_progress(traffic)
             self.assertEqual(old.terminate(), 0, old.log_tail())
             self.wait_for_progress(traffic)

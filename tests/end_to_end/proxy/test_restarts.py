@@ -7,6 +7,7 @@ The restart of all brokers takes minutes, so it runs with MIRRORPID_LONG=1 only.
 import time
 import unittest
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin, kafka
 from tests.end_to_end.collisions import CONFIGS, FIRST, IS_LONG, REGION, SECOND, SEED, Judgement, Proxy, sources
 from tests.end_to_end.collisions import check_built
@@ -78,7 +79,7 @@ class ProxiesTakeTurns:
     def restart(self, proxy):
         proxy.stop()  # complains if not all was answered
         proxy.launch()
-        wait_until(lambda: " serving " in proxy.log(), 60, "it to serve again")
+        wait_until(lambda: f" {log_events.SERVING} " in proxy.log(), 60, "it to serve again")
 
     def test_applications_see_no_error_and_no_port_that_is_closed(self):
         for topic in ("java", "librdkafka"):

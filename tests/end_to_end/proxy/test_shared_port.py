@@ -76,7 +76,7 @@ class Hub:
             instance = Proxy(sources, cluster, STATE_TOPIC)
             instance.extra |= {"admin": {"listen": f"127.0.0.1:{admin_port}"}, "log": {"level": "info"}}
             self.instances.append(stack.enter_context(instance))
-            wait_for_log(instance, " serving ", seconds=TIMEOUT)
+            wait_for_log(instance, f" {log_events.SERVING} ", seconds=TIMEOUT)
         self._haproxy = stack.enter_context(gateways.haproxy(self.port, self._admins))
 
     def _source(self, name, cluster_id, port):

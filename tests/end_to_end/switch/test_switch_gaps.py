@@ -140,8 +140,9 @@ class OtherJobs(SwitchCase):
         self.assertEqual((c.values(TOPIC), c.end_offset(TOPIC, 0)), ([b"copied", b"new"], 53))
         self.succeed("merge", b, *merge)
         self.assertEqual(c.values("merged"), [b"copied", b"new"])
-        code, output = copying.run("verify", a, b, TOPIC)
-        self.assertEqual((code, "50 different" in output), (3, True), output)
+        code, output = copying.run("verify", a, b, TOPIC, "--format", "json")
+        (mirror,) = json.loads(output.splitlines()[-1])["mirrors"]
+        self.assertEqual((code, [row["differences"] for row in mirror["partitions"]]), (3, [50]), output)
 
         saved = deployment.directory / "diverged.jsonl"
         deployment.reverse("--save-diverged", saved, "--recopy")

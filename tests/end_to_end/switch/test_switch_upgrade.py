@@ -68,7 +68,7 @@ class Upgrade(SwitchCase):
 
         def knows_all_bounds():
             report = deployment.run(*failover, "--dry-run", exit_codes=(0, 3))
-            return report["result"] != "refused" and "30 markers" in str(report["plan"])
+            return report["result"] != "refused" and "30 markers" in str(report["plan"])  # in 0.11's words
 
         deployment.wait(knows_all_bounds, "the bounds")
         a.kill(1)

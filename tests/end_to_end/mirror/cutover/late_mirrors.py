@@ -2,6 +2,7 @@
 
 import signal
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin
 from tests.end_to_end.mirror.cutover.site import ACCEPTED
 from tests.end_to_end.mirror.cutover.suite import scenario
@@ -111,6 +112,7 @@ def the_old_mirror_does_not_adopt_a_topic_created_after_the_promotion(drill):
     drill.b.create_topic(new, configs=settings)
     drill.b.produce(new, logs.numbered(5))
     drill.wait_copied(drill.start("mirror"), new)
-    drill.wait(lambda: f"{new}: left out" in old_mirror.log() or drill.b.state(new), "the old mirror", old_mirror)
+    left_out = new + log_events.TOPIC_LEFT_OUT
+    drill.wait(lambda: left_out in old_mirror.log() or drill.b.state(new), "the old mirror", old_mirror)
     drill.assertIsNone(drill.b.state(new))
     drill.assertEqual(drill.b.overrides(new), settings)

@@ -1,5 +1,6 @@
 """A partition with much work, or with a slow broker, does not hold up the others."""
 
+from tests.end_to_end import log_events
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import Case
 from tests.end_to_end.mirror_runs import end_offsets
@@ -33,8 +34,8 @@ class Cases(Case):
     def test_the_rate_is_reported_as_the_limit(self):
         self.create_backlog(self.topic, 4, 150)
         mirror = self.start("--rate", "1MiB")
-        self.wait(lambda: " limit=" in mirror.log(), "a progress line with a limit")
-        self.assertRegex(mirror.log(), r" limit=rate\b")
+        self.wait(lambda: log_events.BOTTLENECK in mirror.log(), "a progress line with a limit")
+        self.assertRegex(mirror.log(), rf" {log_events.BOTTLENECK}rate\b")
 
     @long_only
     def test_a_destination_broker_that_does_not_respond_delays_only_its_own_partitions(self):

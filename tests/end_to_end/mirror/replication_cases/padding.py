@@ -72,7 +72,8 @@ class Cases(Case):
         self.wait_copied()
         self.assertEqual(second_hop.terminate(), 0)
         # The count shows copied padding even if following the log start has deleted it since.
-        self.assertLessEqual(int(re.search(r" ended records=(\d+)", second_hop.log())[1]), 100)
+        copied = re.search(rf" {log_events.ENDED} {log_events.RECORDS}(\d+)", second_hop.log())
+        self.assertLessEqual(int(copied[1]), 100)
         self.assert_copied()
 
     def test_a_record_that_precedes_padding_survives_a_restart_and_a_failover(self):

@@ -3,6 +3,7 @@
 import contextlib
 import json
 
+from tests.end_to_end import log_events
 from tests.end_to_end import admin
 from tests.end_to_end.mirror import compacted_topics
 from tests.end_to_end.mirror.replication_cases import clusters, logs
@@ -131,7 +132,7 @@ class Cases(Case):
         admin.alter_configs(self.source, self.topic, {"segment.ms": logs.HOUR})
         with self.sleeping_cleaner():  # it would merge the segments
             mirror = self.start("--once", *ALWAYS)
-            self.wait(lambda: "phase=cleaning" in mirror.log(), "all offsets to be written")
+            self.wait(lambda: f"{log_events.PHASE}cleaning" in mirror.log(), "all offsets to be written")
             self.assertLessEqual(len(self.destination.segments(self.topic, 0)), 3)
         self.finish(mirror)
         self.assertEqual(admin.configs(self.destination, self.topic)["segment.ms"], str(logs.HOUR))
@@ -177,7 +178,7 @@ class Cases(Case):
     @long_only
     def test_a_topic_with_many_holes_is_seeded_by_default(self):
         self.create_source_with_many_holes()
-        self.assertIn("phase=done", self.once())
+        self.assertIn(log_events.FIRST_COPY_DONE, self.once())
         self.assert_copied()
 
     def test_a_subscribed_group_gets_markers_and_a_warning(self):
