@@ -4,6 +4,7 @@
 #include "codec/batch_rebuild.hpp"
 #include "codec/record_batch.hpp"
 #include "mapping/pid_mapper.hpp"
+#include "proxy/relay/filters/source_position.hpp"
 
 // What a batch's header, as the client has sent it, tells about where the batch comes from.
 namespace proxy {
@@ -37,7 +38,17 @@ inline std::uint64_t tag_of(std::int64_t base_offset, std::uint32_t crc) {
   return static_cast<std::uint64_t>(base_offset) ^ (std::uint64_t{crc} << 32U);
 }
 
-// Gives a rebuilt batch the tag of its original. The base offset can carry it, because it is cleared before it leaves.
+// `base_offset` is the one that the client has sent.
+inline SourcePosition position_of(const codec::RecordBatchHeader& batch, std::int64_t base_offset) {
+  const auto id = static_cast<std::uint64_t>(batch.producer_id + std::int64_t{0}) + 1;  // 0 for no producer ID
+  const auto producer = (id ^ (id >> 32U)) * (2U * static_cast<std::uint16_t>(batch.producer_epoch) + 0x9e3779b1U);
+  return {.offset = static_cast<std::uint32_t>(base_offset),
+          .producer = static_cast<std::uint32_t>(producer),
+          .sequence = static_cast<std::uint32_t>(batch.base_sequence)};
+}
+
+// Gives a rebuilt batch the tag and the position of its original. The base offset can carry them, because it is cleared
+// before it leaves.
 inline void keep_tag(const codec::RecordBatchHeader& original, codec::RecordBatchHeader& rebuilt) {
   rebuilt.base_offset = static_cast<std::int64_t>(tag_of(original.base_offset, original.crc ^ rebuilt.crc));
 }

@@ -1,85 +1,113 @@
 #include "proxy/relay/filters/order_rule.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 namespace proxy {
+
+OrderRule::Queue::iterator OrderRule::place_for(const SourcePosition& position, Queue& queue) {
+  auto place = queue.end();
+  for (auto left = std::min(passed_max, queue.size()); left > 0 && position.is_before(std::prev(place)->position);
+       --left)
+    --place;
+  return place;
+}
 
 bool OrderRule::is_next(const Batch& batch, Time now) {
   const auto found = closed_.find(batch.partition);
   if (found == closed_.end()) return true;
-  auto& failed = found->second;
-  forget_absent(failed, now, batch.tag);
-  if (failed.queue.empty()) {
-    closed_.erase(found);
+  auto& partition = found->second;
+  if (now - partition.failed_at > memory) {
+    forget(found);
     return true;
   }
-  if (failed.queue.front().tag == batch.tag) return true;
-  if (now - failed.progress_at > patience) is_out_of_patience_ = true;
+  const auto retried = partition.places.find(batch.tag);
+  const bool is_new = retried == partition.places.end();
+  if (!is_new) remove_given_up(partition, *retried->second, now);
+  if ((is_new ? place_for(batch.position, partition.queue) : retried->second) == partition.queue.begin()) return true;
+
+  auto& stall = partition.stall;
+  if (!stall.first_refusal_at) stall.first_refusal_at = now;
+  if (is_new && now - *stall.first_refusal_at > patience && ++stall.late_batches > late_batches_max)
+    is_out_of_patience_ = true;
   return false;
 }
 
+// A client can give up one refused batch after another. So the patience for each ends with that for the first.
+void OrderRule::remove_given_up(ClosedPartition& partition, const FailedBatch& retried, Time now) {
+  const auto is_given_up = [&](const FailedBatch& first) {
+    return first.last_response < retried.previous_response &&
+           (first.is_too_large || now - std::min(first.failed_at, partition.stall.began_at) > patience);
+  };
+  // It ends at `retried`, whose last response is later than its previous one.
+  while (is_given_up(partition.queue.front())) remove(partition, partition.queue.begin());
+}
+
 // The failures of an ordinary connection count too, because a tool's first batch can look like a producer's.
-void OrderRule::note_response(std::span<const Batch> sent, std::span<const RetriableError> errors, Time now) {
+void OrderRule::note_response(std::span<const Batch> sent, std::span<const Error> errors, Time now) {
   if (unanswered_ > 0) --unanswered_;
   if (closed_.empty() && errors.empty()) {
     charge_.set(0);
     return;
   }
+  ++responses_;
   for (const auto& batch : sent) {
-    const auto found = closed_.find(batch.partition);
-    if (found != closed_.end() && found->second.queue.front().tag == batch.tag) found->second.progress_at = now;
-    const auto error = std::ranges::lower_bound(errors, batch.partition, {}, &RetriableError::partition);
-    if (error != errors.end() && error->partition == batch.partition) {
-      note_failure(batch.partition, {batch.tag, now, error->is_not_leader});
-    } else if (found != closed_.end()) {
-      remove(found->second, batch.tag);
-      if (found->second.queue.empty()) closed_.erase(found);
-    }
+    const auto error = std::ranges::lower_bound(errors, batch.partition, {}, &Error::partition);
+    if (error != errors.end() && error->partition == batch.partition)
+      note_failure(batch, *error, now);
+    else
+      note_end(batch, now);
   }
   sweep(now);
-  constexpr std::size_t batch_size = 112, partition_size = 144;  // their nodes on the heap
+  constexpr std::size_t batch_size = 144, partition_size = 176;  // their nodes on the heap
   charge_.set(failed_count_ * batch_size + closed_.size() * partition_size);
 }
 
-void OrderRule::note_failure(PartitionKey partition, const Failure& failure) {
+void OrderRule::note_failure(const Batch& batch, const Error& error, Time now) {
   if (!applies() && failed_count_ >= failed_max) return;
-  const auto [found, is_new] = closed_.try_emplace(partition);
-  auto& failed = found->second;
-  if (is_new) failed.progress_at = failure.at;
-  if (const auto place = failed.places.find(failure.tag); place != failed.places.end()) {
-    *place->second = failure;
-    return;
+  auto& partition = closed_[batch.partition];
+  const auto [place, is_new] = partition.places.try_emplace(batch.tag);
+  if (is_new) {
+    place->second = partition.queue.insert(place_for(batch.position, partition.queue), {batch.tag, batch.position});
+    ++failed_count_;
   }
-  failed.places.emplace(failure.tag, failed.queue.insert(failed.queue.end(), failure));
-  ++failed_count_;
+  auto& failed = *place->second;
+  failed.is_too_large = error.is_too_large;
+  failed.failed_at = partition.failed_at = now;
+  failed.previous_response = std::exchange(failed.last_response, responses_);
+  if (place->second == partition.queue.begin()) partition.stall = {now};
 }
 
-void OrderRule::remove(Failed& failed, std::uint64_t tag) {
-  const auto place = failed.places.extract(tag);
-  if (place.empty()) return;
-  failed.queue.erase(place.mapped());
+// The batch is stored, or refused for good.
+void OrderRule::note_end(const Batch& batch, Time now) {
+  const auto found = closed_.find(batch.partition);
+  if (found == closed_.end()) return;
+  auto& partition = found->second;
+  const auto place = partition.places.find(batch.tag);
+  if (place == partition.places.end()) return;
+  if (place->second == partition.queue.begin()) partition.stall = {now};
+  remove(partition, place->second);
+  if (partition.queue.empty()) closed_.erase(found);
+}
+
+void OrderRule::remove(ClosedPartition& partition, Queue::iterator failed) {
+  partition.places.erase(failed->tag);
+  partition.queue.erase(failed);
   --failed_count_;
 }
 
-// Only a retry shows that the client has seen the errors. Any other batch may have been in flight behind them.
-void OrderRule::forget_absent(Failed& failed, Time now, std::optional<std::uint64_t> arrived) {
-  const bool is_retry = arrived && failed.places.contains(*arrived);
-  while (!failed.queue.empty() && failed.queue.front().tag != arrived) {
-    const auto oldest = failed.queue.front();
-    const auto absence = now - std::max(oldest.at, failed.progress_at);
-    if (absence <= (is_retry && oldest.is_not_leader ? short_memory : memory)) return;
-    remove(failed, oldest.tag);
-  }
+OrderRule::Partitions::iterator OrderRule::forget(Partitions::iterator partition) {
+  failed_count_ -= partition->second.queue.size();
+  return closed_.erase(partition);
 }
 
 // For the partitions that get no further batch. It looks at all of them, and so runs at most once a second.
 void OrderRule::sweep(Time now) {
   if (now - swept_at_ < std::chrono::seconds(1)) return;
   swept_at_ = now;
-  for (auto partition = closed_.begin(); partition != closed_.end();) {
-    forget_absent(partition->second, now, std::nullopt);
-    partition = partition->second.queue.empty() ? closed_.erase(partition) : std::next(partition);
-  }
+  for (auto partition = closed_.begin(); partition != closed_.end();)
+    partition = now - partition->second.failed_at > memory ? forget(partition) : std::next(partition);
 }
 
 }  // namespace proxy

@@ -9,6 +9,7 @@
 
 #include "proxy/base/memory.hpp"
 #include "proxy/relay/filters/partition_key.hpp"
+#include "proxy/relay/filters/source_position.hpp"
 
 namespace proxy {
 
@@ -16,38 +17,45 @@ namespace proxy {
 //
 // Brokers check no sequence for a negative producer ID, so they would append the batches that are in flight behind a
 // failed one. A broker handles a connection's requests one at a time anyway. So a Produce request waits until the
-// previous one has its response, and after a retriable error a partition admits only its oldest failed batch. The
-// others get NOT_ENOUGH_REPLICAS, and queue up behind that one.
+// previous one has its response, and a partition with failed batches admits only the first of them. The others get
+// NOT_ENOUGH_REPLICAS, and join that queue: at its end, but before the batches that follow them at their source. So
+// the halves of a split batch take its place, and a tool that goes back to its checkpoint is admitted at once.
 //
 //   the connection:   ordinary --a copied batch--> copying
 //                        '-------the listener query-------'--> merge
 //
-//   a partition:      open --a retriable error--> closed --each failed batch has ended or is forgotten--> open
+//   a partition:      open --an error--> closed --each failed batch has ended or is given up--> open
 //
-// Failed batches are forgotten one by one, oldest first. If a partition opened at once, it could do so between two
-// retries, and librdkafka takes the later one's success for the earlier one's too.
+// A client does not say that it has given a batch up, changed it, or sent it to another broker. It shows that by
+// retrying a later batch twice, and not this one. Only such batches leave the queue. A partition must not open at some
+// point in time, because that could be between two retries, and librdkafka takes the later one's success for the
+// earlier one's too.
 //
 // Connections share nothing, because a client that has changed to another one does not bring its batches back here.
 class OrderRule {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // For how long a failed batch is awaited, since its error or the last return of the partition's oldest one.
+  // A failed batch is awaited for at least so long, because a client's backoff can be longer for it than for others.
+  static constexpr std::chrono::seconds patience{2};
+  // A partition is forgotten when none of its batches has failed for so long.
   static constexpr std::chrono::seconds memory{30};
-  // The same after NOT_LEADER_OR_FOLLOWER, once the client retries a later batch. Such a batch has normally gone to
-  // another broker, and would stall its partition if the leader came back.
-  static constexpr std::chrono::seconds short_memory{5};
-  // A client that retries nothing would be refused for ever, because each refusal leaves another failed batch.
-  static constexpr std::chrono::seconds patience = 2 * memory;
+  // A client that repeats no batch shows nothing, and would be refused for ever. So its connection is closed once it
+  // has been refused for `patience`, and then sends more new batches than an idempotent producer can have in flight.
+  static constexpr int late_batches_max = 5;
   static constexpr std::size_t failed_max = 65'536;
+  // A batch passes at most so many in the queue, which keeps the cost linear.
+  static constexpr std::size_t passed_max = 256;
 
   struct Batch {
     PartitionKey partition;
     std::uint64_t tag = 0;  // equal when the client sends the batch again
+    SourcePosition position = {};
   };
-  struct RetriableError {
+  // An error after which the client may send the batch's records again.
+  struct Error {
     PartitionKey partition;
-    bool is_not_leader = false;
+    bool is_too_large = false;  // the batch itself will not come back, but its halves may
   };
 
   void note_copied_batch() {
@@ -61,7 +69,7 @@ class OrderRule {
 
   // Whether the next Produce request has to wait for a response.
   bool must_wait() const { return applies() && unanswered_ > 0; }
-  // Whether the connection has exceeded `patience` or `failed_max`.
+  // Whether the connection has exceeded `late_batches_max` or `failed_max`.
   bool must_close() const { return is_out_of_patience_ || failed_count_ > failed_max; }
   // False: the batch is to be refused with a retriable error.
   bool admits(const Batch& batch, Time now) { return !applies() || closed_.empty() || is_next(batch, now); }
@@ -69,35 +77,50 @@ class OrderRule {
   // A Produce request is forwarded that will get a response.
   void note_request() { ++unanswered_; }
   // The response to the oldest such request. `errors` ascend by partition.
-  void note_response(std::span<const Batch> sent, std::span<const RetriableError> errors, Time now);
+  void note_response(std::span<const Batch> sent, std::span<const Error> errors, Time now);
 
   std::size_t held() const { return charge_.bytes(); }
 
  private:
   enum class Client : std::uint8_t { ordinary, copying, merge };
 
-  struct Failure {
+  struct FailedBatch {
     std::uint64_t tag = 0;
-    Time at;
-    bool is_not_leader = false;
+    SourcePosition position;
+    bool is_too_large = false;
+    Time failed_at = {};
+    // The numbers of the responses with its last two errors, or 0 for an error that it has not had.
+    std::uint64_t last_response = 0, previous_response = 0;
   };
-  // The failed batches of a partition.
-  struct Failed {
-    std::list<Failure> queue;  // in the order in which they first came
-    std::map<std::uint64_t, std::list<Failure>::iterator> places;
-    Time progress_at;  // when the partition closed, or its oldest batch last came back
+  using Queue = std::list<FailedBatch>;
+  // What has happened since the partition closed, or its first batch last came back.
+  struct Stall {
+    Time began_at;
+    std::optional<Time> first_refusal_at = {};
+    int late_batches = 0;
   };
+  struct ClosedPartition {
+    Queue queue;
+    std::map<std::uint64_t, Queue::iterator> places;  // by tag
+    Time failed_at;
+    Stall stall;
+  };
+  using Partitions = std::map<PartitionKey, ClosedPartition>;
 
+  static Queue::iterator place_for(const SourcePosition& position, Queue& queue);
   bool is_next(const Batch& batch, Time now);
-  void note_failure(PartitionKey partition, const Failure& failure);
-  void remove(Failed& failed, std::uint64_t tag);
-  void forget_absent(Failed& failed, Time now, std::optional<std::uint64_t> arrived);
+  void remove_given_up(ClosedPartition& partition, const FailedBatch& retried, Time now);
+  void note_failure(const Batch& batch, const Error& error, Time now);
+  void note_end(const Batch& batch, Time now);
+  void remove(ClosedPartition& partition, Queue::iterator failed);
+  Partitions::iterator forget(Partitions::iterator partition);
   void sweep(Time now);
 
   Client client_ = Client::ordinary;
   bool is_out_of_patience_ = false;
   std::uint32_t unanswered_ = 0;
-  std::map<PartitionKey, Failed> closed_;
+  std::uint64_t responses_ = 0;
+  Partitions closed_;
   std::size_t failed_count_ = 0;
   Time swept_at_;
   MemoryCharge charge_;

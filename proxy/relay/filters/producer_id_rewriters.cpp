@@ -130,7 +130,7 @@ void ProducerIdRequests::keep_order(const codec::RecordBatchHeader& batch, const
   // The retry of an empty batch is left out, and so would never be seen here.
   if (!request_->expects_response || in_flight.empty() || batch.record_count == 0) return;
   if (!order.applies() && !may_be_copy(batch)) return;
-  const OrderRule::Batch copy{place.key, tag_of(place.base_offset, batch.crc)};
+  const OrderRule::Batch copy{place.key, tag_of(place.base_offset, batch.crc), position_of(batch, place.base_offset)};
   if (!order.admits(copy, ready_at) && !is_deferred(outcome)) outcome = mapping::Outcome::behind_another;
   in_flight.add(copy);
 }

@@ -76,9 +76,9 @@ codec::ErrorCode acknowledge_emptied(Bytes frame, const PendingResponse& pending
   });
 }
 
-std::vector<OrderRule::RetriableError> read_produce_errors(Bytes frame, const PendingResponse& pending,
-                                                           TrafficObserver& observer) {
-  std::vector<OrderRule::RetriableError> retriable;
+std::vector<OrderRule::Error> read_produce_errors(Bytes frame, const PendingResponse& pending,
+                                                  TrafficObserver& observer) {
+  std::vector<OrderRule::Error> retriable;
   codec::ProduceErrors(frame, pending.version).for_each([&](const codec::ProduceError& error) {
     const PartitionKey key{PartitionKey::hash(error.topic), error.partition};
     const bool is_deferred = std::ranges::binary_search(pending.deferred, key, {}, &DeferredPartition::key);
@@ -86,10 +86,11 @@ std::vector<OrderRule::RetriableError> read_produce_errors(Bytes frame, const Pe
                              std::ranges::binary_search(pending.emptied, key) ||
                              std::ranges::binary_search(pending.carried, key, {}, &CarriedPartition::key);
     if (error.code != Code::invalid_record || !is_provoked) observer.on_produce_error(error);
-    if (!produce_errors::is_lasting(error.code) || (error.code == Code::invalid_record && is_deferred))
-      retriable.push_back({key, error.code == Code::not_leader_or_follower});
+    const bool is_too_large = error.code == Code::message_too_large;  // the Java producer then splits the batch
+    if (!produce_errors::is_lasting(error.code) || is_too_large || (error.code == Code::invalid_record && is_deferred))
+      retriable.push_back({key, is_too_large});
   });
-  std::ranges::sort(retriable, {}, &OrderRule::RetriableError::partition);
+  std::ranges::sort(retriable, {}, &OrderRule::Error::partition);
   return retriable;
 }
 

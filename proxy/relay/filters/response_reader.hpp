@@ -26,10 +26,10 @@ codec::ErrorCode retry_deferred(std::span<std::byte> frame, const PendingRespons
 codec::ErrorCode acknowledge_emptied(std::span<std::byte> frame, const PendingResponse& pending);
 
 // In a whole Produce response, before it is edited further: tells `observer` the broker's errors, except for each
-// INVALID_RECORD that the proxy has provoked. Returns the partitions whose batches the client
-// will retry, in ascending order. The lists of `pending` must be in order.
-std::vector<OrderRule::RetriableError> read_produce_errors(std::span<std::byte> frame, const PendingResponse& pending,
-                                                           TrafficObserver& observer);
+// INVALID_RECORD that the proxy has provoked. Returns the partitions whose records the client may send again, in
+// ascending order. The lists of `pending` must be in order.
+std::vector<OrderRule::Error> read_produce_errors(std::span<std::byte> frame, const PendingResponse& pending,
+                                                  TrafficObserver& observer);
 
 // The one error code of a whole response.
 codec::Result<std::int16_t> read_error_code(std::span<std::byte> frame, const PendingResponse& pending);

@@ -19,7 +19,8 @@ from tests.support import kafka_batch, kafka_wire, ports, prometheus
 from tests.support.mirrorpid import Mirrorpid, Source
 from tests.support.process import wait_until
 
-UNKNOWN_TOPIC, NOT_LEADER, NOT_ENOUGH_REPLICAS, INVALID_RECORD = 3, 6, 19, 87
+UNKNOWN_TOPIC, NOT_LEADER, TIMED_OUT, TOO_LARGE, NOT_ENOUGH_REPLICAS, INVALID_RECORD = 3, 6, 7, 10, 19, 87
+RECORD_COUNT_AT = 57  # in a batch
 IN_FLIGHT = 5
 TIMEOUT = 120  # seconds
 MARK = 1 << 62
@@ -72,33 +73,81 @@ class CureAfterFirstError:
         return response
 
 
-class FailSome:
-    """Lets the broker refuse every sixth request for its base offset, and reports that as one of the three errors. Its
-    delay keeps several requests in flight."""
+class Failing:
+    """Lets the broker refuse some requests for their base offset, and reports that as another error. Its delay keeps
+    several requests in flight."""
 
     def __init__(self):
-        self.numbers = itertools.count(1)
-        self.errors = itertools.cycle([NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER])
-        self.failures = 0
-        self.failing = None
+        self.failing = None, None
+
+    def error_for(self, records):
+        """Returns the error for a batch that the proxy has admitted or refused, or None."""
+        raise NotImplementedError
+
+    def note_response(self, error):
+        pass
 
     def on_request(self, request):
         time.sleep(0.04)
         records = request.body["topic_data"][0]["partition_data"][0]["records"]
-        if records[:8] != bytes(8) or next(self.numbers) % 6:
+        if not (error := self.error_for(records)):
             return request.payload
-        self.failing = request
+        self.failing = request, error
         return request.payload.replace(records, struct.pack(">q", 1) + records[8:])
 
     def on_response(self, request, response):
-        if request is not self.failing:
-            return response
         _, body = kafka_wire.parse_response("Produce", request.version, response)
-        if result_of(body)["error_code"] != INVALID_RECORD:
-            return response
-        self.failures += 1
-        result_of(body).update(error_code=next(self.errors), record_errors=[], error_message=None)
+        failing, error = self.failing
+        if request is failing and result_of(body)["error_code"] == INVALID_RECORD:
+            result_of(body).update(error_code=error, record_errors=[], error_message=None)
+        self.note_response(result_of(body)["error_code"])
         return kafka_wire.response_frame("Produce", request.version, request.correlation_id, body)[4:]
+
+
+class FailSome(Failing):
+    """Every sixth admitted batch with at least `records_min` records gets the next of the errors."""
+
+    def __init__(self, errors=(NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER), records_min=1):
+        super().__init__()
+        self.numbers = itertools.count(1)
+        self.errors = itertools.cycle(errors)
+        self.records_min = records_min
+        self.failures = 0
+
+    def error_for(self, records):
+        (count,) = struct.unpack_from(">i", records, RECORD_COUNT_AT)
+        if records[:8] != bytes(8) or count < self.records_min or next(self.numbers) % 6:
+            return None
+        return next(self.errors)
+
+    def note_response(self, error):
+        self.failures += error not in (0, INVALID_RECORD)
+
+    def is_done(self):
+        return self.failures >= 3
+
+
+class Outages(Failing):
+    """Every batch gets one error for a second. Each outage begins after ten successes."""
+
+    def __init__(self):
+        super().__init__()
+        self.errors = [NOT_LEADER, TIMED_OUT, NOT_ENOUGH_REPLICAS]
+        self.error, self.ends_at, self.successes = None, 0, 0
+        self.recoveries = {}  # by error: the seconds from the outage's end to the next success
+
+    def error_for(self, records):
+        if self.successes >= 10 and self.errors:
+            self.error, self.ends_at, self.successes = self.errors.pop(0), time.monotonic() + 1, 0
+        return self.error if time.monotonic() < self.ends_at else None
+
+    def note_response(self, error):
+        self.successes += error == 0
+        if error == 0 and self.error:
+            self.recoveries.setdefault(self.error, round(time.monotonic() - self.ends_at, 2))
+
+    def is_done(self):
+        return not self.errors and self.successes >= 10
 
 
 class Unmarking(FrameRelay):
@@ -235,8 +284,8 @@ class CopyingTool(OrderCase):
 class ReroutedProducers(OrderCase):
     """Idempotent producers whose IDs the proxy maps, so that no broker checks their sequences."""
 
-    def assert_exact(self, command, stop=lambda producer: None):
-        """The producer writes until its standard input ends, or until `stop`."""
+    def assert_exact(self, client, script):
+        """`client` returns a producer's command, and how to stop it if closing its standard input does not."""
         first = ports.free_ports(4)
         relays = [Unmarking(("127.0.0.1", first + index)) for index in range(4)]
         for relay in relays:
@@ -244,30 +293,66 @@ class ReroutedProducers(OrderCase):
         nodes = {n: {"advertise": f"127.0.0.1:{relays[n].port}", "listen_port": first + n} for n in HUB.nodes}
         self.serve(Source("eu", kafka.random_cluster_id(), listen_port=first, extra={"nodes": {"map": nodes}}))
         self.create_topic()
-        self.follow(script := FailSome())
-        address = ("127.0.0.1", relays[0].port)
-        producer = self.enterContext(subprocess.Popen(command(address), stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.follow(script)
+        command, stop = client(("127.0.0.1", relays[0].port))
+        producer = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.addCleanup(producer.kill)
-        wait_until(lambda: script.failures >= 3, TIMEOUT, "each of the errors")
-        wait_until(self.deferred, TIMEOUT, "a batch behind a failed one")
-        stop(producer)
+        wait_until(script.is_done, TIMEOUT, "each of the errors")
+        if isinstance(script, FailSome):
+            wait_until(self.deferred, TIMEOUT, "a batch behind a failed one")
+        if stop:
+            stop(producer)
         output, _ = producer.communicate(timeout=TIMEOUT)
         self.assertEqual(0, producer.returncode)
+        result = json.loads(output.splitlines()[-1])
+        failed = result.get("failed", [])
         batches, numbers = self.stored()
-        self.assertEqual(list(range(json.loads(output.splitlines()[-1])["acknowledged"])), numbers)
+        self.assertEqual([one for one in range(result["acknowledged"] + len(failed)) if one not in failed], numbers)
         self.assertLess(max(batch.producer_id for batch in batches), -1)
+        self.assertEqual(0, prometheus.scrape(self.admin)["mirrorpid_client_faults_total"], self.proxy.log())
+        return failed
+
+    def assert_exact_after_outages(self, client):
+        failed = self.assert_exact(client, outages := Outages())
+        print(f"{client.__name__}: {len(failed)} failed sends; seconds to recover, by error: {outages.recoveries}")
+        return failed
+
+    def java(self, to):
+        classes = jvm.compile_class(HUB.version, pathlib.Path(__file__).with_name("Numbers.java"))
+        return [*jvm.command(HUB.version, classes=classes), "Numbers", programs.endpoint(to), self.topic], None
+
+    def librdkafka(self, to):
+        command = programs.load_command(to, self.topic, "none", 50 * TIMEOUT, 1, 1, per_second=50)
+        return command, subprocess.Popen.terminate
+
+    def franz_go(self, to):
+        return [*client_programs.go_program("numbers"), programs.endpoint(to), self.topic], None
+
+    def sarama(self, to):
+        return [*client_programs.go_program("saramanumbers"), programs.endpoint(to), self.topic], None
 
     def test_java(self):
-        classes = jvm.compile_class(HUB.version, pathlib.Path(__file__).with_name("Numbers.java"))
-        java = jvm.command(HUB.version, classes=classes)
-        self.assert_exact(lambda to: [*java, "Numbers", programs.endpoint(to), self.topic])
+        self.assert_exact(self.java, FailSome())
 
     def test_librdkafka(self):
-        self.assert_exact(
-            lambda to: programs.load_command(to, self.topic, "none", 50 * TIMEOUT, 1, 1, per_second=50),
-            subprocess.Popen.terminate,
-        )
+        self.assert_exact(self.librdkafka, FailSome())
 
     def test_franz_go(self):
-        program = client_programs.go_program("numbers")
-        self.assert_exact(lambda to: [*program, programs.endpoint(to), self.topic])
+        self.assert_exact(self.franz_go, FailSome())
+
+    def test_java_splits_batches_that_are_too_large(self):
+        self.assert_exact(self.java, FailSome([TOO_LARGE], records_min=2))
+
+    def test_java_after_outages(self):
+        self.assert_exact_after_outages(self.java)
+
+    def test_librdkafka_after_outages(self):
+        self.assert_exact_after_outages(self.librdkafka)
+
+    def test_franz_go_after_outages(self):
+        self.assert_exact_after_outages(self.franz_go)
+
+    def test_sarama_gives_batches_up_in_outages_and_then_goes_on(self):
+        failed = self.assert_exact_after_outages(self.sarama)
+        # A send fails after three backoffs of 100 ms. So a second of errors and three of refusals fail at most 14.
+        self.assertIn(len(failed), range(1, 3 * 14 + 1))

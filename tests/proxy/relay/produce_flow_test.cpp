@@ -13,7 +13,8 @@ using mapping::Outcome;
 using support::Bytes;
 using support::Connection;
 
-constexpr std::int16_t no_error = 0, unknown_topic = 3, too_large = 10, not_enough_replicas = 19, invalid_record = 87;
+constexpr std::int16_t no_error = 0, unknown_topic = 3, too_large = 10, not_enough_replicas = 19, not_authorized = 29,
+                       invalid_record = 87;
 constexpr Connection::Options defaults{.rebuilds_batches = true, .refuses_transactions = true};
 
 // Batch N is for partition N.
@@ -111,7 +112,7 @@ TEST_CASE("a request with a copied batch waits until the whole response to the o
 
 TEST_CASE("a retriable error closes a partition until its batch is back, and a lasting one does not") {
   Connection connection(defaults);
-  CHECK(outcome_of(connection, batch(5, 0), too_large) == Outcome::mapped);
+  CHECK(outcome_of(connection, batch(5, 0), not_authorized) == Outcome::mapped);
   CHECK(outcome_of(connection, batch(5, 10), unknown_topic) == Outcome::mapped);
   CHECK(outcome_of(connection, batch(-1)) == Outcome::behind_another);
   CHECK(outcome_of(connection, batch(5, 20)) == Outcome::behind_another);
@@ -119,8 +120,25 @@ TEST_CASE("a retriable error closes a partition until its batch is back, and a l
   CHECK(outcome_of(connection, batch(5, 20)) == Outcome::behind_another);
   CHECK(outcome_of(connection, batch(-1)) == Outcome::passed);
   CHECK(outcome_of(connection, batch(5, 20)) == Outcome::mapped);
-  CHECK(connection.observer.errors == std::vector<std::pair<int, int>>{{0, too_large}, {0, unknown_topic}});
+  CHECK(connection.observer.errors == std::vector<std::pair<int, int>>{{0, not_authorized}, {0, unknown_topic}});
   CHECK(MemoryBudget::shared().used() == 0);
+}
+
+TEST_CASE("the halves of a producer's batch that is too large precede the batch that was in flight behind it") {
+  const auto at = [](std::int32_t sequence, std::uint32_t crc) {
+    auto bytes = batch(5);
+    auto& header = codec::overlay<Header>(std::span(bytes));
+    header.base_sequence = sequence;
+    header.crc = crc;
+    return bytes;
+  };
+  Connection connection(defaults);
+  CHECK(outcome_of(connection, at(0, 1), too_large) == Outcome::mapped);
+  CHECK(outcome_of(connection, at(10, 2)) == Outcome::behind_another);
+  for (int count = 0; count < 2; ++count) CHECK(outcome_of(connection, at(0, 3)) == Outcome::behind_another);
+  CHECK(outcome_of(connection, at(0, 3)) == Outcome::mapped);
+  CHECK(outcome_of(connection, at(5, 4)) == Outcome::mapped);
+  CHECK(outcome_of(connection, at(10, 2)) == Outcome::mapped);
 }
 
 TEST_CASE("a log's first batch is not overtaken, although it looks like a producer's") {
