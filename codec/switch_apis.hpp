@@ -3,6 +3,7 @@
 
 #include "codec/client_messages.hpp"
 #include "codec/group_messages.hpp"
+#include "codec/login_apis.hpp"
 #include "codec/membership_messages.hpp"
 #include "codec/messages.hpp"
 #include "codec/translated_messages.hpp"
@@ -43,9 +44,10 @@ inline constexpr std::array membership_apis = {
     Api{"Heartbeat", {0, 4}, nullptr, &heartbeat::response, no_version, 4},
     Api{"SyncGroup", {0, 5}, nullptr, &sync_group::response, no_version, 4},
     Api{"StreamsGroupHeartbeat", {0, 1}, nullptr, &streams_group_heartbeat::response, {0, 1}, 0},
+    Api{"LeaveGroup", {0, 5}, nullptr, nullptr, no_version, 4},
 };
 
-inline constexpr ApiTable switch_apis{apis, translated_apis, membership_apis};
+inline constexpr ApiTable switch_apis{apis, login_apis, translated_apis, membership_apis};
 
 // The APIs of share groups, whose state a switch does not carry.
 inline constexpr std::array share_group_apis{

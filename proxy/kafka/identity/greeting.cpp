@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "codec/api_names.hpp"
+#include "codec/login_apis.hpp"
 #include "codec/request_peek.hpp"
 #include "codec/writer.hpp"
 
@@ -62,12 +63,13 @@ Step Greeting::take_frame(std::span<std::byte> frame) {
   const auto head = codec::load<codec::RequestHead>(frame);
   codec::Cursor in(frame.subspan(sizeof head));
   codec::read_string(in, false);  // the client id
-  const auto is = [&](std::int16_t key, std::int16_t version_max) {
-    return head.api_key == key && head.api_version >= 0 && head.api_version <= version_max;
+  const auto is = [&](std::int16_t key) {
+    return head.api_key == key && codec::identify_apis.find(key)->served.contain(head.api_version);
   };
-  if (!server_ && is(codec::api("ApiVersions"), INT16_MAX)) return {.kind = Kind::versions, .head = head};
-  if (!server_ && is(codec::api("SaslHandshake"), 1)) return take_handshake(head, in);
-  if (server_ && is(codec::api("SaslAuthenticate"), 2)) return take_authenticate(head, in, *server_);
+  if (!server_ && head.api_key == codec::api("ApiVersions") && head.api_version >= 0)
+    return {.kind = Kind::versions, .head = head};
+  if (!server_ && is(codec::api("SaslHandshake"))) return take_handshake(head, in);
+  if (server_ && is(codec::api("SaslAuthenticate"))) return take_authenticate(head, in, *server_);
   return turn_away("it sends " + std::string(codec::api_name(head.api_key)) +
                    " before a login: check its security.protocol");
 }

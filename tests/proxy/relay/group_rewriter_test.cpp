@@ -46,8 +46,7 @@ struct Member : ClientView, support::Connection {
 };
 
 Writer request_head(std::int16_t key, Version version) {
-  const auto* api = codec::switch_apis.find(key);  // LeaveGroup has no table
-  Writer out(version >= (api != nullptr ? api->flexible_since : 4));
+  Writer out(version >= codec::switch_apis.find(key)->flexible_since);
   out.integer(key).integer(version).integer(7).classic_string("app").no_tags();
   return out;
 }
