@@ -30,6 +30,15 @@ inline std::vector<std::byte> response_frame(std::int32_t correlation_id, std::s
   return out.integer(correlation_id).integer(to_wire(Code::none)).string(source_cluster_id).frame();
 }
 
+// A listener does not serve mirrorpid's own clients, which look for brokers. This is the error code for their first
+// request, which is ApiVersions of version 0.
+inline constexpr std::int16_t not_a_broker = version;
+
+inline std::vector<std::byte> refusal_frame(std::int32_t correlation_id) {
+  Writer out(false);
+  return out.integer(correlation_id).integer(not_a_broker).array(0).frame();
+}
+
 // `bytes` begins with the correlation id. Nothing: the response is not a listener's.
 inline std::optional<std::string> source_in(std::span<std::byte> bytes) {
   Cursor in(bytes);

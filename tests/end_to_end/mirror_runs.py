@@ -4,8 +4,7 @@ import contextlib
 import signal
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, copying
+from tests.end_to_end import admin, copying, log_events
 from tests.support.process import Process, temporary_directory, wait_until
 
 TIMEOUT = 180  # seconds

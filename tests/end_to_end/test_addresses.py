@@ -4,8 +4,7 @@ import subprocess
 import types
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, copying, kafka, reserving_kafka, source_topics
+from tests.end_to_end import admin, copying, kafka, log_events, reserving_kafka, source_topics
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.versions import long_only

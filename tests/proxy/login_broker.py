@@ -25,6 +25,7 @@ class LoginBroker:
 
     def __init__(self, passwords, tls=None):
         self.passwords = passwords
+        self.api_keys = _API_KEYS
         self.lifetime_ms = 0
         self.others = {}  # the ports of other nodes
         self.refusal = "Authentication failed: Invalid username or password"
@@ -65,7 +66,7 @@ class LoginBroker:
         request = kafka_wire.parse_request(kafka_wire.read_frame(sock), may_have_rest=True)
         self.requests.append((request.client_id, request.api))
         if request.api == "ApiVersions":
-            body = {"api_keys": _API_KEYS}
+            body = {"api_keys": self.api_keys}
         elif request.api == "SaslHandshake":
             body = {"mechanisms": ["PLAIN", "OAUTHBEARER"]}
         elif request.api == "SaslAuthenticate":

@@ -3,6 +3,7 @@
 import os
 import select
 import struct
+import subprocess
 import unittest
 
 from tests.proxy.peers import (
@@ -16,7 +17,7 @@ from tests.proxy.peers import (
     wait_for_fds,
     wait_for_log,
 )
-from tests.support import kafka_wire
+from tests.support import kafka_wire, mirrorpid
 
 LIMIT = 1 << 20  # bytes of a frame
 
@@ -50,6 +51,18 @@ class Clients(FaultCase):
         client.send("ApiVersions", 3)
         self.assertEqual(client.read_to_end(), b"")
         wait_for_log(self.proxy, "error", "advertised.listeners", after=lines)
+
+    def test_a_merge_or_mirror_whose_source_is_a_listener_is_told_to_use_the_brokers(self):
+        listener = "%s:%d" % self.proxy.address("eu")
+        for job in ("merge", "mirror"):
+            with self.subTest(job):
+                lines = log_size(self.proxy)
+                words = [job, "--from", listener, "--to", self.broker.address, "orders", "--dry-run"]
+                done = subprocess.run([mirrorpid.program(), *words], capture_output=True, text=True, timeout=120)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn("listener of the mirrorpid proxy. Use the brokers' addresses", done.stdout + done.stderr)
+                self.assertNotIn("security.protocol", done.stdout + done.stderr)
+                wait_for_log(self.proxy, "error", "Give mirrors, the sources of merges", after=lines)
 
     def test_a_connection_that_says_nothing_is_closed(self):
         self.assertEqual(self.client().read_to_end(), b"")

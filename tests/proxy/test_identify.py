@@ -8,7 +8,7 @@ from tests.end_to_end import secured
 from tests.proxy.identify_case import MARK, IdentifyCase, plain_login, put
 from tests.proxy.login_broker import LoginBroker
 from tests.proxy.peers import TIMEOUT, wait_for_log
-from tests.support import sasl
+from tests.support import kafka_wire, sasl
 from tests.support.process import temporary_directory, wait_until
 
 
@@ -132,6 +132,17 @@ class Changes(IdentifyCase):
         self.wait_for_metric("user_file_problems", 2)
         self.assertEqual(self.principal(self.log_in("billing")), "key-billing")
         wait_for_log(self.proxy, "billing.properties", "needs username and password")
+
+
+class Versions(IdentifyCase):
+    def test_a_client_is_not_offered_a_newer_sasl_authenticate_than_the_proxy_answers(self):
+        key = kafka_wire.APIS["SaslAuthenticate"].key
+        broker = LoginBroker(self.secrets)
+        broker.api_keys = [one | {"max_version": 3} if one["api_key"] == key else one for one in broker.api_keys]
+        self.start(broker=broker)
+        offered = self.connect().call("ApiVersions", 3)["api_keys"]
+        self.assertEqual([one["max_version"] for one in offered if one["api_key"] == key], [2])
+        self.assertEqual(self.principal(self.log_in("shop")), "key-shop")
 
 
 class Strangers(IdentifyCase):

@@ -93,7 +93,12 @@ asio::awaitable<Result<>> BrokerConnection::ask_versions(Deadline deadline) {
   if (!sent) co_return sent.error();
   const auto answer = co_await receive(*sent, deadline);
   if (!answer) co_return answer.error();
-  if (const auto error = answer->fields["ErrorCode"].number; error != codec::to_wire(codec::Code::none))
+  const auto error = answer->fields["ErrorCode"].number;
+  if (error == codec::listener_query::not_a_broker)
+    co_return fail(
+        "this is a listener of the mirrorpid proxy. Use the brokers' addresses, or correct their advertised.listeners "
+        "if they lead here");
+  if (error != codec::to_wire(codec::Code::none))
     co_return fail(fmt::format("the broker answers with error {}", error));
   for (const auto& [key, versions] : spoken_in(answer->fields)) spoken_[key] = versions;
   co_return Result<>{};

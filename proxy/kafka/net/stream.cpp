@@ -243,6 +243,11 @@ bool Stream::is_reset() const {
   return ask_kernel(socket_).tcpi_state == TCP_CLOSE;
 }
 
+bool Stream::awaits_acknowledgement() const {
+  const auto info = ask_kernel(socket_);
+  return info.tcpi_state != TCP_CLOSE && info.tcpi_unacked > 0;
+}
+
 std::string Stream::peer_subject() const {
   const auto* certificate = ssl_ ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
   return certificate != nullptr && SSL_get_verify_result(ssl_.get()) == X509_V_OK ? subject_of(*certificate) : "";

@@ -74,6 +74,8 @@ class Stream {
   bool has_peer_ended() const;
   // Nothing can be sent any more: the peer has reset the connection, or it timed out.
   bool is_reset() const;
+  // The peer's kernel has neither acknowledged all that has left, nor reset the connection.
+  bool awaits_acknowledgement() const;
 
   // How far read() has come in what the peer has sent, and what lies there unread, as the kernel counts (of TLS:
   // encrypted) bytes.

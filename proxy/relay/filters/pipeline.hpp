@@ -49,6 +49,12 @@ class Pipeline {
   void note_api_versions(std::span<std::byte> request) {
     if (translators_) translators_->connection.note_software(request);
   }
+  // `frame` is a broker's response to that request, and is edited like any other.
+  StreamTurn take_own_response(const codec::RequestHead& request, std::span<std::byte> frame, Sink& out) {
+    setup_.in_flight.push(
+        {.correlation_id = request.correlation_id, .api_key = request.api_key, .version = request.api_version});
+    return responses.take(frame, out);
+  }
   void name_user(const std::string& user) {
     if (translators_) translators_->connection.name_user(user);
   }

@@ -18,8 +18,9 @@ namespace proxy {
   const Collisions* collisions = nullptr;  // set with acks=0
   std::size_t seen_to = 0;
   const auto on_field = [&](const codec::Walker::Step& step) {
-    if (step.role == codec::Role::acks && codec::load<boost::endian::big_int16_t>(step.value) == 0)
-      collisions = setup.collisions;
+    if (step.role != codec::Role::acks) return true;
+    preview.expects_response = codec::load<boost::endian::big_int16_t>(step.value) != 0;
+    if (!preview.expects_response) collisions = setup.collisions;
     return true;
   };
   const auto on_records = [&](std::span<std::byte> arrived, std::size_t records_size) {

@@ -12,9 +12,10 @@ struct ProducePreview {
   // Clients' requests have their first batch header within this many bytes.
   static constexpr std::size_t prefix_size = 1024;
 
-  bool has_records = false;  // of at least one partition
-  bool is_complete = false;  // no further partition with a batch can follow
-  bool is_plain = false;     // it has arrived whole, and codec::PlainProduce can read it
+  bool expects_response = false;  // its acks have been read, and are not 0
+  bool has_records = false;       // of at least one partition
+  bool is_complete = false;       // no further partition with a batch can follow
+  bool is_plain = false;          // it has arrived whole, and codec::PlainProduce can read it
   // These concern the first batch of each partition that was seen: see copied_batch.hpp.
   bool has_copy = false;
   bool has_unfit_copy = false;

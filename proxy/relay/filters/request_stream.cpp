@@ -225,9 +225,14 @@ RequestStream::Status RequestStream::begin_produce(Bytes rest) {
     return Status::more;
   }
   frame_left_ = frame_size;
+  if (drops_answered_produces_ && preview.expects_response) {
+    request_ = {};
+    part_ = Part::drop;
+    return Status::none;
+  }
   if (order.must_close())
-    return fail(fmt::format("a copying tool has retried no failed batch of a partition for {} s, or has over {} of "
-                            "them: let it retry after errors, and stop if that fails",
+    return fail(fmt::format("a copying tool has sent only new batches for {} s after an error, or has over {} failed "
+                            "ones: let it retry a failed batch at least twice, and stop if that fails",
                             OrderRule::patience.count(), OrderRule::failed_max),
                 Fault::Kind::over_limit);
   if (must_buffer(preview)) {

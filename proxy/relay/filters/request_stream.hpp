@@ -49,6 +49,8 @@ class RequestStream final : private RequestRewriter {
   void require_cluster_id(bool is_required) { needs_cluster_id_ = is_required; }
   bool awaits_cluster_id() const { return obstacle_ == Obstacle::cluster_id && needs_cluster_id_; }
   bool awaits_session() const { return awaits_login() || awaits_cluster_id(); }
+  // The client has gone, and so must take its Produce requests that expect a response for failed. None is forwarded.
+  void drop_answered_produces() { drops_answered_produces_ = true; }
   // No more bytes will come: a request that is not complete gets no response.
   void forget_incomplete();
 
@@ -122,6 +124,7 @@ class RequestStream final : private RequestRewriter {
   bool needs_login_ = false;
   bool needs_cluster_id_ = false;
   bool refuses_joins_ = false;
+  bool drops_answered_produces_ = false;
   bool has_sent_unanswered_ = false;
   codec::RequestHead head_{};
   CurrentRequest request_;

@@ -35,7 +35,7 @@ asio::awaitable<void> Session::refuse_held_produces() {
     co_await pause.async_wait(no_throw);
     if (!client_.is_open()) co_return;
     if (!to_client_.is_empty()) to_client_.retry();
-    const auto received = read(client_, nothing);
+    const auto received = state_.read(client_, nothing);
     if (!received && received.error() != asio::error::would_block) break;
     bytes = received ? *received : std::span<std::byte>();
   }
@@ -52,8 +52,8 @@ Task Session::wait_for_lease() {
 }
 
 void Session::follow_orders() {
-  if (is_stranger()) return;  // a connection that closes within its login looks like a wrong password
-  if (route_->tenure != thread_.route->tenure) return close(Cause::switched);
+  if (state_.is_stranger()) return;  // a connection that closes within its login looks like a wrong password
+  if (state_.route->tenure != thread_.route->tenure) return close(Cause::switched);
   if (!close_without_lease()) room_.cancel();
 }
 
@@ -64,11 +64,11 @@ Task Session::wait_for_gate() {
 // Called at every tick, which also paces the empty Fetch responses.
 // A node that was taken for a former cluster's may only have been down. Its client would get NOT_LEADER for good.
 void Session::end_stand_in(Clock::time_point now) {
-  auto& cluster = route_->upstream.nodes;
-  if (listener_.node_id && cluster.find(*listener_.node_id)) {
+  auto& cluster = state_.route->upstream.nodes;
+  if (state_.listener.node_id && cluster.find(*state_.listener.node_id)) {
     note_cause(Cause::switched);
     drain();
-  } else if (moved_at_ > now - std::chrono::seconds(1)) {
+  } else if (traffic_.lasted(now) < std::chrono::seconds(1)) {
     cluster.request_refresh();
   }
 }
@@ -78,8 +78,8 @@ void Session::tend_gate(Clock::time_point now) {
   // A client that has timed out is not read, so its end would go unnoticed.
   if ((requests_.is_held() || responses_.is_withholding()) && client_.has_peer_ended()) return close(Cause::client);
   if (in_flight_.empty() && to_client_.is_empty()) {
-    if (!requests_.is_held() && requests_.is_at_frame_boundary() && now < route_->since + StallWatch::risk &&
-        stall_watch_.is_stalled(now))
+    if (!requests_.is_held() && requests_.is_at_frame_boundary() && now < state_.route->since + StallWatch::risk &&
+        observer_.stall_watch().is_stalled(now))
       close(Cause::switched);
     return;
   }

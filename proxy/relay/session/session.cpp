@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "codec/api_names.hpp"
-#include "codec/switch_apis.hpp"
 #include "codec/writer.hpp"
 #include "proxy/base/finally.hpp"
-#include "proxy/kafka/identity/greeting.hpp"
+#include "proxy/relay/session/logging_in.hpp"
+#include "proxy/relay/session/opening.hpp"
 
 namespace proxy {
 namespace {
@@ -30,10 +30,6 @@ std::optional<Collisions> make_collisions(const ServerContext& server, const Sou
   return Collisions(*server.collisions, source.state_index);
 }
 
-Collisions* pointer_to(std::optional<Collisions>& collisions) {
-  return collisions ? &*collisions : nullptr;
-}
-
 }  // namespace
 
 bool is_balancer(const SourceContext& source, const tcp::endpoint& from) {
@@ -44,44 +40,56 @@ bool is_balancer(const SourceContext& source, const tcp::endpoint& from) {
 
 Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place place, const ListenerContext& listener,
                  ThreadContext& thread)
-    : listener_(listener),
-      thread_(thread),
+    : thread_(thread),
       counters_(thread.counters[listener.source.index]),
       client_(std::move(client)),
-      ends_(ends_of(client_.socket(), from)),
-      admitted_(std::move(place)),
-      user_(listener.source.config.identify ? std::make_unique<SessionUser>() : nullptr),
+      state_{.listener = listener,
+             .thread = thread,
+             .counters = counters_,
+             .route = thread.route,
+             .ends = ends_of(client_.socket(), from),
+             .admitted = std::move(place),
+             .user = listener.source.config.identify ? std::make_unique<SessionUser>() : nullptr},
       in_flight_(thread.server.config.limits.in_flight_max),
       collisions_(make_collisions(thread.server, listener.source)),
-      route_(thread.route),
-      pipeline_({listener.source.mapper, listener.source.advertise, in_flight_, *this,
-                 thread.server.config.limits.frame_size_max, pointer_to(collisions_), listener.source.denied_apis,
-                 listener.source.hidden_apis, listener.source.config.cluster_id,
-                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused, &thread.groups,
-                 nullptr, listener.source.config.transactions == config::Transactions::refuse,
-                 listener.source.config.batches == config::ListenerBatches::rebuild},
-                route_->view ? &*route_->view : nullptr, &thread.server.usage),
+      observer_(state_, client_, in_flight_),
+      pipeline_(stream_setup(), state_.route->view ? &*state_.route->view : nullptr, &thread.server.usage),
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {
   counters_.connections.add();
-  place_ = user_ ? thread_.sessions.add_stranger(*this) : thread_.sessions.add(*this);
+  state_.place = state_.user ? thread_.sessions.add_stranger(*this) : thread_.sessions.add(*this);
+}
+
+StreamSetup Session::stream_setup() {
+  const auto& source = state_.listener.source;
+  return {.mapper = source.mapper,
+          .advertise = source.advertise,
+          .in_flight = in_flight_,
+          .observer = observer_,
+          .frame_size_max = thread_.server.config.limits.frame_size_max,
+          .collisions = collisions_ ? &*collisions_ : nullptr,
+          .denied_apis = source.denied_apis,
+          .hidden_apis = source.hidden_apis,
+          .source_cluster_id = source.config.cluster_id,
+          .apis = state_.apis(),
+          .gate = thread_.gate,
+          .paused = &thread_.paused,
+          .groups = &thread_.groups,
+          .refuses_transactions = source.config.transactions == config::Transactions::refuse,
+          .rebuilds_batches = source.config.batches == config::ListenerBatches::rebuild};
 }
 
 Session::~Session() {
   counters_.connections_closed.add();
-  counters_.disconnects[static_cast<std::size_t>(cause_)].add();
-  thread_.sessions.remove(place_);
+  counters_.disconnects[static_cast<std::size_t>(state_.life.cause())].add();
+  thread_.sessions.remove(state_.place);
 }
 
 asio::awaitable<void> Session::run() {
   if (thread_.is_draining || thread_.draining_sources.contains(source())) drain();
   client_.set_user_timeout(thread_.server.config.limits.tcp_user_timeout);
-  bool is_connected = !close_without_lease();
-  if (is_connected) is_connected = co_await hear_balancer();
-  if (is_connected) is_connected = co_await read_first_head();
-  if (is_connected && user_) is_connected = co_await identify_client();
-  if (is_connected) is_connected = co_await dial_broker();
-  if (is_connected) {
+  if (!close_without_lease()) co_await open();
+  if (phase() == Phase::relaying) {
     auto requests = relay_requests(), responses = relay_responses();
     requests.start();
     responses.start();
@@ -102,6 +110,34 @@ asio::awaitable<void> Session::run() {
   client_.close();
 }
 
+asio::awaitable<void> Session::open() {
+  Opening opening(state_, client_, from_client_, to_client_, pipeline_);
+  if (!co_await opening.admit_client()) co_return;
+  // A switch or a change of the user's files may have come during either login.
+  if (state_.user) follow_orders();
+  follow_users();
+  if (is_over()) co_return;
+  auto dialled = co_await opening.dial_broker();
+  follow_users();
+  if (!dialled || is_over()) co_return;
+  broker_ = std::move(*dialled->stream);
+  to_broker_.emplace(*broker_);
+  requests_.require_cluster_id(!dialled->is_confirmed);
+  is_stand_in_ = dialled->is_stand_in;
+  // franz-go drops this connection with its next metadata, and the member that it has joined would linger.
+  if (is_stand_in_) requests_.refuse_joins();
+  advance(Phase::relaying);
+}
+
+void Session::follow_users() {
+  if (!state_.user || state_.is_stranger() || is_over() || !is_user_revoked(state_)) return;
+  thread_.denials.write(
+      log::Level::warn,
+      "connection closed: its user is revoked, has no file under `logins`, or has another password or identity now",
+      {{"source", source()}, {"peer", state_.peer()}, {"user", state_.user->name}});
+  close(Cause::revoked);
+}
+
 Task Session::relay_requests() {
   const Finally tell_end([this] { room_.cancel(); });
   co_await pump_requests();
@@ -112,14 +148,14 @@ Task Session::relay_requests() {
   // A gateway such as nginx ends the whole session when one side has closed, and would drop the responses that are due.
   if (broker_->is_open() && in_flight_.first_request() == nullptr) broker_->shutdown_send();
   // Nobody is left to read the answers of a client that has reset its connection.
-  if (is_answered() || client_side_ == ClientSide::gone) end();
+  if (is_answered() || state_.client_side == ClientSide::gone) end();
 }
 
 Task Session::pump_requests() {
   if (!thread_.has_lease()) co_await wait_for_lease();
   auto window = from_client_.bytes();
   while (!is_over()) {
-    if (user_ && ready_at >= user_->renew_at) requests_.require_login(true);
+    if (state_.user && ready_at >= state_.user->renew_at) requests_.require_login(true);
     const auto turn = requests_.take(window, *to_broker_);
     if (requests_.may_interject()) ask_for_topic_ids();
     to_broker_->end_turn();
@@ -134,7 +170,7 @@ Task Session::pump_requests() {
     from_client_.keep(window, turn.consumed);
     if (turn.status == RequestStream::Status::ended) co_return;
     if (turn.status == RequestStream::Status::fault) {
-      log_refused_request("connection closed: cannot parse a request");
+      state_.note_refused_request("connection closed: cannot parse a request", requests_.fault());
       co_return;
     }
     co_await flush(*to_broker_, *broker_);
@@ -164,14 +200,14 @@ Task Session::pump_requests() {
       if (MemoryBudget::shared().is_short() && requests_.buffered_produce() == nullptr) co_await wait_for_memory();
       if (!thread_.has_lease()) co_await wait_for_lease();
       if (is_over()) co_return;
-      received = read(client_, from_client_);
+      received = state_.read(client_, from_client_);
     }
     if (!received) {
       note_cause(Cause::client);
-      client_side_ = received.error() == asio::error::eof ? ClientSide::ended : ClientSide::gone;
+      state_.client_side = received.error() == asio::error::eof ? ClientSide::ended : ClientSide::gone;
       co_return;
     }
-    thread_.sessions.is_alive(place_);
+    thread_.sessions.is_alive(state_.place);
     window = *received;
   }
 }
@@ -195,7 +231,7 @@ Task Session::relay_responses() {
         co_await wait_for_broker();
         continue;
       }
-      if (!is_over()) window = read(*broker_, from_broker_);
+      if (!is_over()) window = state_.read(*broker_, from_broker_);
     }
     if (is_over()) break;
     if (!window && window.error() == asio::error::would_block) continue;
@@ -212,12 +248,10 @@ Task Session::relay_responses() {
     if (turn.consumed > 0) note_turn();
     counters_.response_bytes.add(turn.consumed);
     has_broker_spoken_ = true;
-    thread_.sessions.is_alive(place_);
+    thread_.sessions.is_alive(state_.place);
     from_broker_.keep(*window, turn.consumed);
     if (turn.status == RequestStream::Status::fault) {
-      counters_.broker_faults.add();
-      note_cause(Cause::broker_fault);
-      log_fault(thread_.broker_faults, "connection closed: cannot parse a response", responses_.fault());
+      state_.note_refused_response(responses_.fault());
       note_cut_off("a response cannot be parsed");
       break;
     }
@@ -230,26 +264,33 @@ Task Session::relay_responses() {
   end();
 }
 
+// All that a turn could write is written: the one look at the clock that it takes.
+void Session::note_turn() {
+  const auto now = Clock::now();
+  counters_.proxy_latency.add(now - ready_at);
+  in_flight_.note_sent(Moment(now), requests_.is_last_incomplete());
+}
+
 // A bootstrap server that takes connections and answers nothing must not be the first choice for ever.
 void Session::expect_first_answer() {
-  if (has_broker_spoken_ || listener_.node_id || first_answer_deadline_ != Clock::time_point::max()) return;
+  if (has_broker_spoken_ || state_.listener.node_id || first_answer_deadline_ != Clock::time_point::max()) return;
   if (in_flight_.empty() || !is_quick(in_flight_.front().api_key) || !requests_.is_at_frame_boundary()) return;
   first_answer_deadline_ = Clock::now() + first_answer_timeout;
 }
 
 void Session::log_broker_end(const ErrorCode& error) {
-  if (in_flight_.empty() || phase_ != Phase::relaying) return;
+  if (in_flight_.empty() || phase() != Phase::relaying) return;
   if (in_flight_.front().is_token) {
     thread_.broker_faults.write(
         log::Level::warn, "login refused: the broker closed the connection instead of answering a SASL token",
-        {{"source", listener_.source.name}, {"broker", to_string(broker_address_)}, {"peer", peer()}});
+        {{"source", source()}, {"broker", to_string(state_.broker_address)}, {"peer", state_.peer()}});
     return;
   }
   thread_.broker_faults.write(
       log::Level::warn, "the broker closed a connection with requests unanswered",
-      {{"source", listener_.source.name},
-       {"broker", to_string(broker_address_)},
-       {"peer", peer()},
+      {{"source", source()},
+       {"broker", to_string(state_.broker_address)},
+       {"peer", state_.peer()},
        {"unanswered", std::to_string(in_flight_.size())},
        {"reason", broker_->tls_error().empty() ? error.message() : broker_->tls_error()},
        {"hint", has_broker_spoken_ ? ""
@@ -263,7 +304,7 @@ Task Session::flush(Outbox& outbox, Stream& stream) {
     co_await stream.writable();
     if (is_over()) co_return;
     outbox.retry();
-    note_timeout(outbox.error());
+    state_.note_timeout(outbox.error());
   }
 }
 
@@ -273,14 +314,27 @@ Task Session::wait_for_room() {
            requests_.awaits_session() || requests_.awaits_produce_response();
   };
   if (requests_.awaits_session()) room_.cancel();  // run() sends its requests
+  const bool is_behind_produce = requests_.awaits_produce_response();
   awaits_room_ = true;
   while (is_blocked() && !is_over()) co_await Operation([this](auto done) { room_.async_wait(done); });
   awaits_room_ = false;
+  if (is_behind_produce && !is_over() && client_.has_peer_ended()) co_await drop_requests_if_gone();
+}
+
+// A tool that has given up on its connection sends the waiting requests again. It differs from one that has closed only
+// its sending side in how it takes the response that has just left: its kernel resets the connection.
+Task Session::drop_requests_if_gone() {
+  asio::steady_timer pause(client_.socket().get_executor());
+  while (!is_over() && client_.awaits_acknowledgement()) {
+    pause.expires_after(std::chrono::milliseconds(5));
+    co_await Operation([&](auto done) { pause.async_wait(done); });
+  }
+  if (client_.is_reset()) requests_.drop_answered_produces();
 }
 
 // The next request waits, so that the responses to the session follow all of the client's.
 bool Session::can_borrow_broker() const {
-  return requests_.awaits_session() && phase_ == Phase::relaying && in_flight_.empty() &&
+  return requests_.awaits_session() && phase() == Phase::relaying && in_flight_.empty() &&
          responses_.is_at_frame_boundary() && from_broker_.size() == 0 && to_broker_->is_empty();
 }
 
@@ -341,40 +395,28 @@ asio::awaitable<void> Session::linger() {
   advance(Phase::over);
   // A gateway such as nginx closes both directions at once. The client's next write then fails, and it drops responses
   // that it has not read. A client with acks=0 would lose what it writes during this pause.
-  if (is_draining() && client_side_ == ClientSide::open && !requests_.has_sent_unanswered() &&
-      Clock::now() < responded_at_ + reading_time) {
-    asio::steady_timer pause(client_.socket().get_executor(), responded_at_ + reading_time);
+  if (is_draining() && state_.client_side == ClientSide::open && !requests_.has_sent_unanswered() &&
+      Clock::now() < observer_.responded_at() + reading_time) {
+    asio::steady_timer pause(client_.socket().get_executor(), observer_.responded_at() + reading_time);
     co_await pause.async_wait(no_throw);
     if (!client_.is_open()) co_return;
   }
   client_.shutdown_send();
-  if (client_side_ != ClientSide::open) co_return;
-  deadline_ = Clock::now() + linger_timeout;  // which closes the client's side
+  if (state_.client_side != ClientSide::open) co_return;
+  state_.life.clear_deadline();
+  set_deadline(linger_timeout);  // which closes the client's side
   Undecided nothing;
   for (;;) {
     co_await client_.wait_readable();
-    const auto received = read(client_, nothing);
+    const auto received = state_.read(client_, nothing);
     if (!received && received.error() != asio::error::would_block) co_return;
   }
 }
 
-codec::Result<std::span<std::byte>> Session::read(Stream& from, Undecided& undecided) {
-  auto& buffer = thread_.buffer;
-  // Undecided bytes are at most one turn's; where they are more than their place, less is read behind them.
-  const auto kept = undecided.size();
-  const auto begin = std::min(buffer.size(), std::max(kept, ThreadContext::carry_max));
-  const auto turn_size = is_stranger() ? identity::Greeting::frame_size_max : thread_.turn_size.bytes();
-  const auto done = from.read(std::span(buffer).subspan(begin, std::min(turn_size, buffer.size() - begin)));
-  note_timeout(done.error);
-  if (done.error) return done.error;
-  if (done.size == 0) return asio::error::make_error_code(asio::error::eof);
-  return undecided.join(std::span(buffer).subspan(begin - std::min(begin, kept)), done.size);
-}
-
 void Session::drain() {
-  if (phase_ >= Phase::answering || is_draining()) return;
+  if (phase() >= Phase::answering || is_draining()) return;
   note_cause(Cause::stop);
-  drain_end_ = client_.position() + client_.available();
+  state_.life.begin_drain(client_.position() + client_.available());
   set_deadline(thread_.server.config.limits.drain_timeout);
   client_.interrupt();
 }
@@ -387,35 +429,6 @@ void Session::end() {
   if (broker_ && is_through && to_broker_->is_empty()) broker_->reset_on_close();
   if (broker_) broker_->close();
   client_.interrupt();
-}
-
-std::string Session::peer() const {
-  return to_text(ends_.client);
-}
-
-void Session::log_refused_request(const char* message) {
-  const auto& fault = requests_.fault();
-  const bool is_denied = fault.kind == Fault::Kind::denied;
-  (is_denied ? counters_.requests_denied : counters_.client_faults).add();
-  note_cause(is_denied ? Cause::denied : Cause::client_fault);
-  if (is_denied)
-    log_fault(thread_.denials, "connection closed: a request that its client may not send", fault);
-  else if (fault.kind == Fault::Kind::over_limit)
-    log_fault(thread_.client_faults, "connection closed: a request exceeds a limit", fault);
-  else
-    log_fault(thread_.client_faults, message, fault);
-}
-
-void Session::log_fault(log::Limit& limit, const char* message, const Fault& fault) {
-  limit.write(log::Level::warn, message,
-              {{"reason", fault.reason},
-               {"source", listener_.source.name},
-               {"listener", to_string(listener_.bound)},
-               {"peer", peer()},
-               {"api", codec::api_name(fault.api_key)},
-               {"version", std::to_string(fault.api_version)},
-               {"correlation_id", std::to_string(fault.correlation_id)},
-               {"offset", std::to_string(fault.offset)}});
 }
 
 }  // namespace proxy

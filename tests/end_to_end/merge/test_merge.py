@@ -9,8 +9,7 @@ import re
 import signal
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, kafka, programs, shared_clusters, source_topics
+from tests.end_to_end import admin, kafka, log_events, programs, shared_clusters, source_topics
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.direct_copy import copy_directly
 from tests.end_to_end.versions import long_only

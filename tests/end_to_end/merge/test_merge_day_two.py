@@ -5,8 +5,7 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, copying, kafka, source_topics
+from tests.end_to_end import admin, copying, kafka, log_events, source_topics
 from tests.end_to_end.merge import commands, merging
 from tests.end_to_end.merge.commands import PROBLEM
 from tests.end_to_end.served_file import TIMEOUT, ServedFile

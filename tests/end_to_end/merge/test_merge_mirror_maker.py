@@ -4,8 +4,7 @@ import itertools
 import time
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, kafka, programs
+from tests.end_to_end import admin, kafka, log_events, programs
 from tests.end_to_end.merge import merging, mirror_makers
 from tests.end_to_end.merge.commands import PROBLEM, Merge
 from tests.end_to_end.mirror_runs import end_offsets

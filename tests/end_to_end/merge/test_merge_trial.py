@@ -6,8 +6,7 @@ import shlex
 import subprocess
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, copying, kafka, secured, source_topics
+from tests.end_to_end import admin, copying, kafka, log_events, secured, source_topics
 from tests.end_to_end.merge import faulty_destinations as faulty
 from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.secured import CREATE, DELETE, DESCRIBE_CONFIGS, READ, WRITE

@@ -7,8 +7,7 @@ import subprocess
 import types
 import unittest
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, client_programs, copying, kafka, source_topics
+from tests.end_to_end import admin, client_programs, copying, kafka, log_events, source_topics
 from tests.end_to_end.mirror.platforms import imitations
 from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps

@@ -6,8 +6,7 @@ import subprocess
 import unittest
 from unittest import mock
 
-from tests.end_to_end import log_events
-from tests.end_to_end import kafka, released, source_topics
+from tests.end_to_end import kafka, log_events, released, source_topics
 from tests.end_to_end.topic_reader import read_batches
 from tests.proxy.peers import produce, wait_for_log
 from tests.support import kafka_batch, kafka_wire, ports

@@ -89,3 +89,12 @@ class ReadmeProxy(unittest.TestCase):
             self.assertEqual([0], self.copy(name, [committed]))
             expected += records_in([committed])
         self.assertEqual(expected, records_in(read_batches(HUB, "all")[0]))
+
+    def test_with_a_hub_that_a_merge_has_used_check_has_no_warning(self):
+        site = SITES["eu"]
+        site.create_topic("clicks")
+        source_topics.produce(site, "clicks", source_topics.records(3))
+        self.shell.expect(f"mirrorpid merge --from {site.bootstrap[0]} --to {HUB.bootstrap[0]} clicks --once")
+        self.shell.write({"proxy.yaml": self.file.replace(pages.HUB_ID, HUB.cluster_id)})
+        exit_code, *output = self.shell.run(self.check[0])
+        self.assertEqual((0, False), (exit_code, "transactions_refused" in str(output)), output)

@@ -6,8 +6,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin, kafka, released
+from tests.end_to_end import admin, kafka, log_events, released
 from tests.end_to_end.served_file import TIMEOUT, ServedFile
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.proxy.peers import produce

@@ -2,8 +2,7 @@
 
 import signal
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin
+from tests.end_to_end import admin, log_events
 from tests.end_to_end.mirror.cutover.site import ACCEPTED
 from tests.end_to_end.mirror.cutover.suite import scenario
 from tests.end_to_end.mirror.replication_cases import logs

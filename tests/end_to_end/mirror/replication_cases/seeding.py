@@ -3,8 +3,7 @@
 import contextlib
 import json
 
-from tests.end_to_end import log_events
-from tests.end_to_end import admin
+from tests.end_to_end import admin, log_events
 from tests.end_to_end.mirror import compacted_topics
 from tests.end_to_end.mirror.replication_cases import clusters, logs
 from tests.end_to_end.mirror.replication_cases.case import Case

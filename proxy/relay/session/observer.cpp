@@ -1,9 +1,9 @@
+#include "proxy/relay/session/observer.hpp"
+
 #include "codec/api_names.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/kafka/client/error.hpp"
-#include "proxy/relay/session/session.hpp"
 
-// What a session hears from its filters: counted, and told where a person should know.
 namespace proxy {
 namespace {
 
@@ -25,66 +25,35 @@ bool waits_for_others(std::int16_t api_key) {
 
 }  // namespace
 
-void Session::on_request(std::int16_t api_key) {
+void SessionObserver::on_request(std::int16_t api_key) {
   counters_.note_request(api_key);
-  if (route_->view && !in_flight_.empty()) stall_watch_.note_request(api_key, in_flight_.back().version);
+  if (state_.route->view && !in_flight_.empty()) stall_watch_.note_request(api_key, in_flight_.back().version);
 }
 
-void Session::on_answer(const PendingResponse& request) {
+void SessionObserver::on_answer(const PendingResponse& request) {
   // One that is answered before it has left is refused, mostly.
   if (request.is_own || !request.sent_at.is_known() || waits_for_others(request.api_key)) return;
   counters_.broker_latency.add(Moment(ready_at).since(request.sent_at));
 }
 
-// All that a turn could write is written: the one look at the clock that it takes.
-void Session::note_turn() {
-  const auto now = Clock::now();
-  counters_.proxy_latency.add(now - ready_at);
-  in_flight_.note_sent(Moment(now), requests_.is_last_incomplete());
-}
-
-// Looked at every tick instead of measured: it costs streams nothing, and a long pause shows while it lasts.
-void Session::note_pauses(Clock::time_point now) {
-  if (!to_broker_ || is_over()) return;
-  const auto note = [this](bool is_paused, Pause pause) {
-    if (is_paused) counters_.paused[static_cast<std::size_t>(pause)].add(thread_.since_tick);
-  };
-  note(!to_client_.is_empty(), Pause::client);
-  note(!to_broker_->is_empty(), Pause::broker);
-  note(awaits_room_, Pause::answers);
-  note(awaits_memory_, Pause::memory);
-  // The tick in which the wait passes a second, so that a request gets one line.
-  const auto* request = requests_.buffered_produce();
-  if (request == nullptr) return;
-  const auto late = request->waited(now) - std::chrono::seconds(1);
-  if (late >= Clock::duration() && late < std::chrono::microseconds(thread_.since_tick))
-    thread_.memory_waits.write(
-        log::Level::warn, "a request waits for memory",
-        {{"source", listener_.source.name},
-         {"peer", peer()},
-         {"requests_ahead", std::to_string(request->place_in_queue())},
-         {"remedy", "raise `limits.memory_max` to four requests for each connection of a copying tool"}});
-}
-
-void Session::on_response(std::uint64_t exchanged) {
+void SessionObserver::on_response(std::uint64_t exchanged) {
   counters_.responses.add();
   responded_at_ = ready_at;
   thread_.turn_size.note_exchange(exchanged);
-  first_answer_deadline_ = Clock::time_point::max();
 }
 
-void Session::on_null_records() {
+void SessionObserver::on_null_records() {
   counters_.null_records.add();
 }
 
-void Session::on_state_topic_protected() {
+void SessionObserver::on_state_topic_protected() {
   thread_.refusals.write(log::Level::warn,
                          "a client may not delete or change the state topic: its request names another",
-                         {{"source", listener_.source.name}, {"peer", peer()}});
+                         {{"source", state_.source()}, {"peer", state_.peer()}});
 }
 
 // It runs for every batch. What logs stays out of line, because its buffers would need a stack frame and its protector.
-[[gnu::flatten]] void Session::on_batch(const BatchEvent& event) {
+[[gnu::flatten]] void SessionObserver::on_batch(const BatchEvent& event) {
   if (client_ids_ == ClientIds::marked && event.pid.value >= 0 && !mapping::mark::is_on(event.pid))
     warn_of_unmarked_id(event);
   switch (event.decision.outcome) {
@@ -96,24 +65,24 @@ void Session::on_state_topic_protected() {
   }
   if (!event.decision.is_possible_alias) return;
   counters_.possible_aliases.add();
-  warn_of_alias(listener_.source, event);
+  warn_of_alias(state_.listener.source, event);
 }
 
-[[gnu::noinline]] void Session::warn_of_unmarked_id(const BatchEvent& event) {
+[[gnu::noinline]] void SessionObserver::warn_of_unmarked_id(const BatchEvent& event) {
   client_ids_ = ClientIds::both;
   counters_.connections_of_both_ids.add();
   thread_.unmarked_ids.write(log::Level::warn,
                              "a client got a marked id on this connection and now produces with an unmarked one, which "
                              "is taken for a source's: "
                              "is it a producer that has an id from before, or from a broker directly?",
-                             {{"source", listener_.source.name},
-                              {"peer", peer()},
+                             {{"source", state_.source()},
+                              {"peer", state_.peer()},
                               {"topic", event.place.topic()},
                               {"partition", std::to_string(event.place.key.partition)},
                               {"producer_id", std::to_string(event.pid.value)}});
 }
 
-void Session::on_id(IdEvent event, mapping::ProducerId pid) {
+void SessionObserver::on_id(IdEvent event, mapping::ProducerId pid) {
   switch (event) {
     case IdEvent::handed_out:
       if (client_ids_ == ClientIds::others) client_ids_ = ClientIds::marked;
@@ -125,46 +94,46 @@ void Session::on_id(IdEvent event, mapping::ProducerId pid) {
       thread_.markers.write(log::Level::warn,
                             "a transaction marker has no effect: its producer id is taken for a source's; for a "
                             "producer of the destination say the marked id instead",
-                            {{"source", listener_.source.name},
-                             {"peer", peer()},
+                            {{"source", state_.source()},
+                             {"peer", state_.peer()},
                              {"producer_id", std::to_string(pid.value)},
                              {"marked_id", std::to_string(mapping::mark::set(pid).value)}});
       break;
     case IdEvent::marked_upstream:
       counters_.ids_marked_upstream.add();
-      if (!listener_.source.proxies_behind->is_new(0)) return;
+      if (!state_.listener.source.proxies_behind->is_new(0)) return;
       log::error(
           "an id came from the destination with a proxy's mark on it: another mirrorpid is right behind this one, and "
           "ids "
           "of the destination's own would end up mapped there; point this one at the cluster itself (two in a row need "
           "a "
           "cluster between)",
-          {{"source", listener_.source.name},
-           {"broker", to_string(broker_address_)},
+          {{"source", state_.source()},
+           {"broker", to_string(state_.broker_address)},
            {"producer_id", std::to_string(pid.value)}});
       break;
   }
 }
 
-[[gnu::noinline]] void Session::note_shared_id(const BatchEvent& event) {
+[[gnu::noinline]] void SessionObserver::note_shared_id(const BatchEvent& event) {
   counters_.batches_shared.add();
-  if (!listener_.source.shared_regions->is_new(mapping::layout::region_of(event.pid).value)) return;
+  if (!state_.listener.source.shared_regions->is_new(mapping::layout::region_of(event.pid).value)) return;
   log::info("a chained id is a source's own, seen by another route: they share it",
-            {{"source", listener_.source.name},
+            {{"source", state_.source()},
              {"topic", event.place.topic()},
              {"partition", std::to_string(event.place.key.partition)},
              {"producer_id", std::to_string(event.pid.value)}});
 }
 
-[[gnu::noinline]] void Session::note_kept_back(const BatchEvent& event) {
+[[gnu::noinline]] void SessionObserver::note_kept_back(const BatchEvent& event) {
   const auto outcome = event.decision.outcome;
   counters_.batches_kept_back[static_cast<std::size_t>(outcome)].add();
   const auto advice = advice_for(outcome);
   const auto tell = [&](log::Limit& limit, log::Level level, std::string_view message) {
     limit.write(level, message,
                 {{"reason", std::string(advice.reason)},
-                 {"source", listener_.source.name},
-                 {"peer", peer()},
+                 {"source", state_.source()},
+                 {"peer", state_.peer()},
                  {"topic", event.place.topic()},
                  {"partition", std::to_string(event.place.key.partition)},
                  {"producer_id", std::to_string(event.pid.value)},
@@ -178,38 +147,38 @@ void Session::on_id(IdEvent event, mapping::ProducerId pid) {
     tell(thread_.deferrals, log::Level::warn, "batch with acks=0 lost: its client cannot be told to retry");
 }
 
-void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
+void SessionObserver::on_defect(BatchDefect defect, const BatchPlace& place) {
   for (std::size_t i = 0; i < refused_defects.size(); ++i)
     if (refused_defects[i] == defect) counters_.batches_defective[i].add();
   auto message = batch_refused;
   if (defect == BatchDefect::append_time) {
     // Such batches may well be stored, so a topic gets one line.
-    if (!listener_.source.append_time_topics->is_new(static_cast<std::int64_t>(place.key.topic))) return;
+    if (!state_.listener.source.append_time_topics->is_new(static_cast<std::int64_t>(place.key.topic))) return;
     message = "batches lose their append time, or get INVALID_TIMESTAMP (32) if the destination has LogAppendTime too";
   }
   auto advice = advice_for(defect);
-  if (advice.remedy == set_rebuild && listener_.source.config.batches == config::ListenerBatches::rebuild)
+  if (advice.remedy == set_rebuild && state_.listener.source.config.batches == config::ListenerBatches::rebuild)
     advice.remedy = "make the tool send one batch per partition and request, and clear bit 62 of producer IDs";
   thread_.defects[defect].write(log::Level::warn, message,
                                 {{"reason", std::string(advice.reason)},
-                                 {"source", listener_.source.name},
-                                 {"peer", peer()},
+                                 {"source", state_.source()},
+                                 {"peer", state_.peer()},
                                  {"topic", place.topic()},
                                  {"partition", std::to_string(place.key.partition)},
                                  {"remedy", std::string(advice.remedy)}});
 }
 
-void Session::on_refusal_ignored(const BatchPlace& place) {
+void SessionObserver::on_refusal_ignored(const BatchPlace& place) {
   thread_.broker_faults.write(
       log::Level::error, "a broker appended a batch that it should have refused, although its checksum is wrong",
-      {{"source", listener_.source.name},
-       {"broker", to_string(broker_address_)},
+      {{"source", state_.source()},
+       {"broker", to_string(state_.broker_address)},
        {"topic", place.topic()},
        {"partition", std::to_string(place.key.partition)},
        {"remedy", "stop the copying tool, and run `mirrorpid check --trial`; consumers may fail at that batch"}});
 }
 
-void Session::on_produce_error(const codec::ProduceError& error) {
+void SessionObserver::on_produce_error(const codec::ProduceError& error) {
   counters_.errors_by_code[produce_errors::counter_of(error.code)].add();
   BatchPlace place;
   error.has_topic_id ? place.enter_by_id(error.topic) : place.enter_by_name(error.topic);
@@ -218,26 +187,26 @@ void Session::on_produce_error(const codec::ProduceError& error) {
   const bool is_lasting = produce_errors::is_lasting(error.code);
   (is_lasting ? thread_.produce_errors : thread_.produce_retries)
       .write(is_lasting ? log::Level::warn : log::Level::info, "the broker refused a batch",
-             {{"source", listener_.source.name},
-              {"peer", peer()},
+             {{"source", state_.source()},
+              {"peer", state_.peer()},
               {"topic", name.value_or(place.topic())},
               {"partition", std::to_string(error.partition)},
               {"code", std::to_string(codec::to_wire(error.code))},
               {"reason", kafka::broker_error(error.code).what()}});
 }
 
-void Session::on_rebootstrap_required() {
+void SessionObserver::on_rebootstrap_required() {
   counters_.rebootstraps.add();
-  route_->upstream.nodes.request_refresh();
+  state_.route->upstream.nodes.request_refresh();
 }
 
-void Session::on_node_left_out(std::int32_t node_id) {
+void SessionObserver::on_node_left_out(std::int32_t node_id) {
   counters_.nodes_left_out.add();
-  if (!listener_.source.left_out_nodes->is_new(node_id)) return;
+  if (!state_.listener.source.left_out_nodes->is_new(node_id)) return;
   log::error(
       "a node of the destination has no listener, so clients cannot reach it: widen `nodes`, or set its "
       "`first_node_id`",
-      {{"source", listener_.source.name}, {"node", std::to_string(node_id)}});
+      {{"source", state_.source()}, {"node", std::to_string(node_id)}});
 }
 
 }  // namespace proxy
