@@ -1,4 +1,4 @@
-"""Compares the proxy's speed and memory for ordinary clients with those of the last release.
+"""Compares the proxy's speed and memory with those of the last release.
 
     MIRRORPID_RELEASED_0_11=FILE python3 -m tests.bench.last_release
 """
@@ -18,7 +18,7 @@ from tests.end_to_end import released
 from tests.support import kafka_wire, mirrorpid
 
 _ROUNDS, _SECONDS = 7, 0.5
-_PRODUCERS = {"idempotent": 1 << 62 | 5, "not idempotent": -1}
+_PRODUCERS = {"idempotent": 1 << 62 | 5, "not idempotent": -1, "copied": 5}
 
 
 def _shapes():
@@ -26,6 +26,7 @@ def _shapes():
         for name, partitions, size in (("1 batch of 1 KB", 1, 1000), ("60 batches of 16 KB", 60, 16_000)):
             yield measure.acknowledged(f"{kind}, {name}", partitions, size, in_flight=5, producer_id=producer_id)
     yield measure.Shape("Produce with acks=0, 10 batches of 100 B", "push", measure.produce(10, 100, 0, -1) * 100)
+    yield measure.Shape("copied, with acks=0, 10 batches of 100 B", "push", measure.produce(10, 100) * 100)
     fetch = kafka_wire.request_frame("Fetch", 12, 1, {}, "bench")
     yield measure.Shape("Fetch, responses of 1 MB", "ask", fetch, measure.fetched(1, 1_000_000))
 

@@ -32,6 +32,12 @@ inline bool may_be_copy(const codec::RecordBatchHeader& batch) {
   return batch.producer_id == mapping::no_producer_id.value && batch.partition_leader_epoch == 0;
 }
 
+// Whether a producer without idempotence has made it. With acks=0, no rule changes or refuses such a batch.
+inline bool is_bare(const codec::RecordBatchHeader& batch) {
+  return batch.producer_id == mapping::no_producer_id.value && !is_copy(batch) && batch.record_count > 0 &&
+         (batch.attributes & ~codec::compression_mask) == 0;
+}
+
 // Recognises a batch when it is sent again. The CRC covers the producer and the sequence, but a copied batch need not
 // have those, and those of several source partitions can be equal.
 inline std::uint64_t tag_of(std::int64_t base_offset, std::uint32_t crc) {

@@ -20,6 +20,9 @@ struct ProducePreview {
   bool has_copy = false;
   bool has_unfit_copy = false;
   bool may_need_salt = false;  // only with acks=0
+  // The number of its batches if it is plain, has acks=0, and has one bare batch in each partition of ordinary topics.
+  // Otherwise 0.
+  std::uint32_t bare_batches = 0;
 };
 
 // `window` begins with the request's head, and may end anywhere behind that.

@@ -76,14 +76,16 @@ bool ProducerIdRequests::rewrite_id(std::span<std::byte> value) {
   return true;
 }
 
-bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
+[[gnu::flatten]] bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
   const mapping::ProducerId pid{batch.producer_id};
   auto& in_flight = setup_.in_flight;
   const bool is_answered = request_->expects_response && !in_flight.empty();
   const auto defect = defect_of(batch, place.batch_index);
-  Collisions::Judgement judgement{decide(batch)};
-  if (setup_.collisions != nullptr) judgement = setup_.collisions->refine(judgement.decision, pid, place);
+  // It is changed in place. A copy would wait for the stores of its fields, which doubles the time for a small batch.
+  Collisions::Judgement judgement{setup_.mapper.decide(facts_of(batch))};
   auto& decision = judgement.decision;
+  if (batch.is_transactional()) judge_transaction(decision);
+  if (setup_.collisions != nullptr) judgement = setup_.collisions->refine(decision, pid, place);
   if (decision.outcome != mapping::Outcome::unmarked && !is_refused(decision.outcome) && place.batch_index == 0)
     keep_order(batch, place, decision.outcome);
   // Of several batches of a partition the first stands for all.
@@ -109,15 +111,15 @@ bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPl
 }
 
 // No marker ever ends a transaction of a negative producer ID, so consumers would see its aborted records.
-mapping::Decision ProducerIdRequests::decide(const codec::RecordBatchHeader& batch) const {
+void ProducerIdRequests::judge_transaction(mapping::Decision& decision) const {
   using mapping::Outcome;
-  const auto decision = setup_.mapper.decide(facts_of(batch));
   // Other refusals keep their reason, except the one that a salt would lift.
-  if (!batch.is_transactional() || decision.pid.value >= 0 ||
-      (is_refused(decision.outcome) && decision.outcome != Outcome::is_no_producer_id))
-    return decision;
-  if (has_transactional_id_) return {Outcome::unmarked_transaction, decision.pid};
-  return setup_.refuses_transactions ? mapping::Decision{Outcome::transactional, decision.pid} : decision;
+  if (decision.pid.value >= 0 || (is_refused(decision.outcome) && decision.outcome != Outcome::is_no_producer_id))
+    return;
+  if (has_transactional_id_)
+    decision = {Outcome::unmarked_transaction, decision.pid};
+  else if (setup_.refuses_transactions)
+    decision = {Outcome::transactional, decision.pid};
 }
 
 // Defers a batch that would overtake a failed one, or that needs rebuilding in a request whose size has left.

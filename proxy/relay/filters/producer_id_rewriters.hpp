@@ -26,7 +26,7 @@ class ProducerIdRequests final : public RequestRewriter {
 
  private:
   bool is_produce() const { return request_->api->request == &codec::produce::request; }
-  mapping::Decision decide(const codec::RecordBatchHeader& batch) const;
+  void judge_transaction(mapping::Decision& decision) const;
   void keep_order(const codec::RecordBatchHeader& batch, const BatchPlace& place, mapping::Outcome& outcome) const;
   bool rewrite_id(std::span<std::byte> value);
   void report(BatchDefect defect, const BatchPlace& place) const;

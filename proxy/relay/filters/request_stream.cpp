@@ -235,6 +235,15 @@ RequestStream::Status RequestStream::begin_produce(Bytes rest) {
                             "ones: let it retry a failed batch at least twice, and stop if that fails",
                             OrderRule::patience.count(), OrderRule::failed_max),
                 Fault::Kind::over_limit);
+  // These requests come densest, because they wait for nothing. Only a switch would have to read them again.
+  if (preview.bare_batches > 0 && groups_ == nullptr) {
+    request_ = {};
+    is_authenticating_ = false;
+    has_sent_unanswered_ = true;
+    setup_.observer.on_bare_batches(preview.bare_batches);
+    part_ = Part::pass;
+    return Status::none;
+  }
   if (must_buffer(preview)) {
     request_ = {};
     produce_ = std::make_unique<rebuild::BufferedProduce>(setup_, frame_size);

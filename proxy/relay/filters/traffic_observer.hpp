@@ -35,6 +35,7 @@ class TrafficObserver {
   virtual void on_request(std::int16_t /*api_key*/) {}
   virtual void on_answer(const PendingResponse&) {}  // it begins
   virtual void on_batch(const BatchEvent&) {}
+  virtual void on_bare_batches(std::uint32_t /*count*/) {}  // they pass unchanged, and without on_batch()
   virtual void on_defect(BatchDefect, const BatchPlace&) {}
   virtual void on_source_transaction() {}  // its batch is forwarded as an ordinary one
   virtual void on_rebuilt_batch() {}

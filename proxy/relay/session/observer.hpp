@@ -24,6 +24,7 @@ class SessionObserver final : public TrafficObserver {
   void on_request(std::int16_t api_key) override;
   void on_answer(const PendingResponse& request) override;
   void on_batch(const BatchEvent& event) override;
+  void on_bare_batches(std::uint32_t count) override { counters_.batches_passed.add(count); }
   void on_defect(BatchDefect defect, const BatchPlace& place) override;
   void on_source_transaction() override { counters_.batches_transactional.add(); }
   void on_rebuilt_batch() override { counters_.batches_rebuilt.add(); }

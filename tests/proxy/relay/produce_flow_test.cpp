@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "codec/listener_query.hpp"
 #include "tests/proxy/relay/driver/filters.hpp"
 #include "tests/proxy/relay/frames.hpp"
@@ -18,9 +20,9 @@ constexpr std::int16_t no_error = 0, unknown_topic = 3, too_large = 10, not_enou
 constexpr Connection::Options defaults{.rebuilds_batches = true, .refuses_transactions = true};
 
 // Batch N is for partition N.
-Bytes request(const std::vector<Bytes>& batches) {
+Bytes request(const std::vector<Bytes>& batches, std::int16_t acks = -1) {
   auto out = support::request_head(0, 9, true);
-  out.null_string().integer(std::int16_t{-1}).integer(30'000).array(1).string("orders").array(batches.size());
+  out.null_string().integer(acks).integer(30'000).array(1).string("orders").array(batches.size());
   for (std::int32_t index = 0; const auto& batch : batches) out.integer(index++).bytes(batch).no_tags();
   return out.no_tags().no_tags().frame();
 }
@@ -86,6 +88,27 @@ TEST_CASE("an ordinary producer's requests stream, and stay in flight together")
     CHECK(connection.send(request({one})).status == StreamStatus::more);
     CHECK_FALSE(is_deferred(connection.observer.batches.back().outcome));
   }
+}
+
+TEST_CASE("a request with acks=0 that is read only once ends as if each of its batches had met every rule") {
+  const auto one = batch(-1);
+  std::uint32_t bare = 0;
+  for (std::size_t bit = 0; bit < 8 * sizeof(Header); ++bit) {
+    CAPTURE(bit);
+    auto other = one;
+    other[bit / 8] ^= std::byte{1} << (bit % 8);
+    const auto frame = request({one, other}, 0);
+    // A request that arrives in pieces is not plain. Nothing is rebuilt, because that depends on the pieces.
+    Connection whole({.refuses_transactions = true}), cut({.refuses_transactions = true});
+    const auto sent = whole.send(frame), expected = cut.send(frame, 3000);
+    REQUIRE(cut.observer.bare == 0);
+    if (whole.observer.bare == 0) continue;
+    ++bare;
+    CHECK((sent.bytes == expected.bytes && sent.status == expected.status && cut.observer.defects.empty()));
+    CHECK(std::ranges::count(cut.observer.batches, Outcome::passed, &support::SeenBatch::outcome) == 2);
+    CHECK((whole.observer.bare == 2 && whole.in_flight.empty() && whole.requests.has_sent_unanswered()));
+  }
+  CHECK(bare > 200);
 }
 
 TEST_CASE("a copied batch that needs nothing streams if no other can follow it") {

@@ -42,6 +42,10 @@ struct RecordingObserver final : proxy::TrafficObserver {
   bool has_client_left() const override { return is_client_gone; }
   void on_request(std::int16_t) override { ++requests; }
   void on_batch(const proxy::BatchEvent& event) override;
+  void on_bare_batches(std::uint32_t count) override {
+    bare += count;
+    batches.insert(batches.end(), count, {mapping::Outcome::passed, -1, -1, false, "", -1});
+  }
   void on_refusal_ignored(const proxy::BatchPlace&) override { ++refusals_ignored; }
   void on_defect(proxy::BatchDefect defect, const proxy::BatchPlace&) override { defects.push_back(defect); }
   void on_produce_error(const codec::ProduceError& error) override {
@@ -65,6 +69,7 @@ struct RecordingObserver final : proxy::TrafficObserver {
   int requests = 0, null_records = 0, responses = 0, rebootstraps = 0;
   std::vector<proxy::BatchDefect> defects;
   int refusals_ignored = 0, rebuilt = 0, empty = 0;
+  std::uint32_t bare = 0;
   bool is_client_gone = false;
   std::uint64_t last_exchange = 0;  // bytes
 };
