@@ -47,6 +47,9 @@ compiler=$prefix/gcc/bin/$(uname -m)-conda-linux-gnu
 installed=$(dirname "$("$compiler-gcc" -print-libgcc-file-name)")
 rm -f "$installed/specs"  # it makes every program load its libraries from that folder
 multiarch=$(uname -m)-linux-gnu
+# Programs load Debian's libgcc_s, so they must contain the functions that only the newer one has.
+rm "$installed/libgcc_s.so"
+echo "GROUP ( /lib/$multiarch/libgcc_s.so.1 -lgcc )" >"$installed/libgcc_s.so"
 system="--sysroot=/ -B/usr/lib/$multiarch -idirafter /usr/include/$multiarch"
 
 wrap() {  # NAME COMMAND

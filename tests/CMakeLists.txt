@@ -21,6 +21,8 @@ function(discover_tests program prefix)
   # Relative to the repository, because absolute paths would miss ccache in each clone.
   target_compile_definitions(${program} PRIVATE TEST_VECTORS="tests/vectors" FUZZ_CORPUS="tests/fuzz/corpus")
   compile_like_tests(${program})
+  # Catch2 2 takes a program that cannot start for one without tests, so the run would pass without them.
+  add_custom_command(TARGET ${program} POST_BUILD COMMAND ${program} --libidentify > /dev/null)
   # Catch2 2 splits a name at a semicolon, and succeeds if a name matches no test.
   catch_discover_tests(${program} TEST_PREFIX "${prefix}: " WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                        PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "warning:[^a-z]+skipped: "
