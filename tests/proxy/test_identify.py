@@ -1,6 +1,7 @@
 """The proxy checks its clients, and logs in for them at the broker."""
 
 import contextlib
+import subprocess
 import time
 import unittest
 
@@ -8,7 +9,7 @@ from tests.end_to_end import secured
 from tests.proxy.identify_case import MARK, IdentifyCase, plain_login, put
 from tests.proxy.login_broker import LoginBroker
 from tests.proxy.peers import TIMEOUT, wait_for_log
-from tests.support import kafka_wire, sasl
+from tests.support import kafka_wire, mirrorpid, sasl
 from tests.support.process import temporary_directory, wait_until
 
 
@@ -143,6 +144,17 @@ class Versions(IdentifyCase):
         offered = self.connect().call("ApiVersions", 3)["api_keys"]
         self.assertEqual([one["max_version"] for one in offered if one["api_key"] == key], [2])
         self.assertEqual(self.principal(self.log_in("shop")), "key-shop")
+
+
+class OwnClients(IdentifyCase):
+    def test_a_mirror_that_takes_the_listener_for_a_broker_is_told_so_before_its_login(self):
+        self.start()
+        listener = ":".join(map(str, self.proxy.address("apps")))
+        words = ["mirror", "--from", listener, "--source-config", self.passwords / "shop.properties"]
+        words += ["--to", self.broker.address, "orders", "--dry-run"]
+        done = subprocess.run([mirrorpid.program(), *words], capture_output=True, text=True, timeout=120, check=False)
+        self.assertIn("Use the brokers' addresses", done.stdout + done.stderr)
+        self.assertEqual(self.metric("logins_total"), 0)
 
 
 class Strangers(IdentifyCase):

@@ -42,6 +42,7 @@ asio::awaitable<bool> Opening::greet(identity::Greeting& greeting) {
   while (!life_.is_over()) {
     const auto window = from_client_.bytes();
     const auto step = greeting.take(window);
+    if (step.kind == Kind::versions && refuses_own_client(window)) break;
     if (step.kind == Kind::versions) pipeline_.note_api_versions(window);
     from_client_.keep(window, step.consumed);
     bool goes_on = true;

@@ -114,22 +114,22 @@ asio::awaitable<bool> Opening::read_first_head() {
   }
   clear_deadline();
   if (!state_.is_stranger()) thread_.sessions.is_alive(state_.place);
-  if (!is_own_request(from_client_.bytes())) co_return true;
-  refuse_own_client();
-  co_return false;
+  co_return !refuses_own_client(from_client_.bytes());
 }
 
 // The response lets the other side name the cause too. librdkafka asks in later versions, and would not understand it.
-void Opening::refuse_own_client() {
-  const auto head = codec::load<codec::RequestHead>(from_client_.bytes());
+bool Opening::refuses_own_client(std::span<const std::byte> request) {
+  if (!is_own_request(request)) return false;
+  const auto head = codec::load<codec::RequestHead>(request);
   if (head.api_key == codec::api("ApiVersions") && head.api_version == 0)
     to_client_.add_copy(codec::listener_query::refusal_frame(head.correlation_id));
   life_.note_cause(Cause::client_fault);
   thread_.client_faults.write(
       log::Level::error,
-      "connection closed: it is mirrorpid's own, or another mirrorpid's. Give mirrors, the sources of merges and "
+      "connection closed: its client is a mirrorpid that looks for a broker. Give mirrors, the sources of merges and "
       "`destination` the brokers' addresses. If they have those, correct the brokers' advertised.listeners",
       {{"source", state_.source()}, {"peer", state_.peer()}});
+  return true;
 }
 
 // Adds to `from_client_`. False: nothing more will come.

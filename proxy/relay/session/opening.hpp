@@ -1,7 +1,9 @@
 #pragma once
 #include <boost/asio/awaitable.hpp>
 #include <chrono>
+#include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "proxy/kafka/net/outbox.hpp"
@@ -45,7 +47,7 @@ class Opening {
   asio::awaitable<bool> accept_tls();
   asio::awaitable<bool> read_first_head();
   asio::awaitable<bool> read_more(bool outlasts_drain);
-  void refuse_own_client();
+  bool refuses_own_client(std::span<const std::byte> request);
   // A drain keeps its deadline, and so does a client that has not logged in.
   void clear_deadline() {
     if (!life_.is_draining() && !state_.is_stranger()) life_.clear_deadline();

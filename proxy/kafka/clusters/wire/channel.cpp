@@ -32,6 +32,10 @@ void require_target(const std::string& address, const std::optional<std::string>
                     " is not a listener of the mirrorpid proxy. Producer IDs would collide there, and "
                     "brokers would drop records as duplicates. Name only the source's `listen` address, or only "
                     "brokers: in a file, leave out `listener` for that");
+  if (source->empty())
+    throw Error(Code::wrong_listener, address +
+                                          " is a listener of the mirrorpid proxy without a `cluster_id`, as a switch "
+                                          "has for applications. Use the brokers' addresses");
   const auto id = mapping::ClusterId::parse(expected);
   if (*source != expected && (!id || id != mapping::ClusterId::parse(*source)))
     throw Error(
