@@ -6,7 +6,7 @@ import unittest
 from tests.proxy.peers import ScriptedBroker, SessionCase, batch, produce, proxy_for, records_of, wait_for_log
 from tests.support.kafka_wire import Closed
 
-NOT_LEADER, TOO_LARGE, NOT_ENOUGH_REPLICAS, INVALID_RECORD = 6, 10, 19, 87
+CORRUPT, NOT_LEADER, TOO_LARGE, NOT_ENOUGH_REPLICAS, INVALID_RECORD = 2, 6, 10, 19, 87
 
 
 def copied(number, payload=b""):
@@ -52,8 +52,21 @@ class AfterAnError(OrderCase):
     def test_no_batch_overtakes_the_halves_of_one_that_is_too_large(self):
         self.assertEqual(self.exchange(copied(0, b"and 1"), TOO_LARGE), TOO_LARGE)
         self.assertEqual(self.exchange(copied(2)), NOT_ENOUGH_REPLICAS)
-        rounds = [[self.exchange(copied(number)) for number in range(3)] for _ in range(3)]
-        self.assertEqual(rounds, [[NOT_ENOUGH_REPLICAS] * 3] * 2 + [[0] * 3])
+        self.assertEqual([self.exchange(copied(number)) for number in range(3)], [0] * 3)
+
+    def test_a_new_epoch_ends_the_wait_only_if_the_client_is_the_producer(self):
+        self.exchange(batch(base_offset=100), NOT_LEADER)
+        self.assertEqual(self.exchange(batch(base_offset=102, producer_epoch=1)), NOT_ENOUGH_REPLICAS)
+        self.setUp()
+        self.exchange(batch(), NOT_LEADER)
+        self.assertEqual(self.exchange(batch(producer_epoch=1)), 0)
+
+    def test_other_bytes_take_the_place_of_a_failed_batch(self):
+        for error in (NOT_LEADER, CORRUPT):
+            self.setUp()
+            self.assertEqual(self.exchange(copied(0), error), error)
+            self.assertEqual(self.exchange(copied(1)), NOT_ENOUGH_REPLICAS)
+            self.assertEqual(self.exchange(copied(0, b"changed")), 0)
 
     def test_a_tool_that_retries_nothing_loses_its_connection_and_is_told_why(self):
         self.exchange(copied(0), NOT_LEADER)
@@ -65,11 +78,13 @@ class AfterAnError(OrderCase):
 
 class WaitingRequests(OrderCase):
     def send_five(self, *last_acks):
-        """The broker has the first one when this returns."""
+        """The broker has the first one, and is slow to respond."""
         for number, acks in enumerate([-1] * (5 - len(last_acks)) + list(last_acks)):
             self.tool.send("Produce", 9, produce(copied(number), acks))
         self.tool.wait_sent()
-        return self.upstream.request()
+        first = self.upstream.request()
+        self.assertTrue(self.upstream.is_silent(0.05))
+        return first
 
     def test_those_of_a_tool_that_has_gone_are_dropped(self):
         for leave in ("close", "reset"):
@@ -79,6 +94,7 @@ class WaitingRequests(OrderCase):
                 getattr(self.tool, leave)()
                 self.upstream.answer(first, response())
                 self.assertEqual(self.upstream.read_to_end(), b"")
+        wait_for_log(self.proxy, "warn", "are not forwarded")
 
     def test_those_with_acks_0_still_arrive(self):
         first = self.send_five(0, -1, 0)

@@ -46,11 +46,13 @@ inline std::uint64_t tag_of(std::int64_t base_offset, std::uint32_t crc) {
 
 // `base_offset` is the one that the client has sent.
 inline SourcePosition position_of(const codec::RecordBatchHeader& batch, std::int64_t base_offset) {
-  const auto id = static_cast<std::uint64_t>(batch.producer_id + std::int64_t{0}) + 1;  // 0 for no producer ID
-  const auto producer = (id ^ (id >> 32U)) * (2U * static_cast<std::uint16_t>(batch.producer_epoch) + 0x9e3779b1U);
+  const auto id = static_cast<std::uint64_t>(batch.producer_id.value()) + 1;  // 0 for no producer ID
   return {.offset = static_cast<std::uint32_t>(base_offset),
-          .producer = static_cast<std::uint32_t>(producer),
-          .sequence = static_cast<std::uint32_t>(batch.base_sequence)};
+          .producer = static_cast<std::uint32_t>(id ^ (id >> 32U) * 0x9e3779b1U),
+          .sequence = static_cast<std::uint32_t>(batch.base_sequence),
+          .epoch = batch.producer_epoch,
+          // A transaction of a producer ID that the proxy has not handed out can only be a source's.
+          .is_from_log = base_offset != 0 || batch.partition_leader_epoch > 0 || batch.is_transactional()};
 }
 
 // Gives a rebuilt batch the tag and the position of its original. The base offset can carry them, because it is cleared

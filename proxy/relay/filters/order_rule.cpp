@@ -8,7 +8,7 @@ namespace proxy {
 
 OrderRule::Queue::iterator OrderRule::place_for(const SourcePosition& position, Queue& queue) {
   auto place = queue.end();
-  for (auto left = std::min(passed_max, queue.size()); left > 0 && position.is_before(std::prev(place)->position);
+  for (auto left = std::min(passed_max, queue.size()); left > 0 && position.may_pass(std::prev(place)->position);
        --left)
     --place;
   return place;
@@ -18,13 +18,16 @@ bool OrderRule::is_next(const Batch& batch, Time now) {
   const auto found = closed_.find(batch.partition);
   if (found == closed_.end()) return true;
   auto& partition = found->second;
-  if (now - partition.failed_at > memory) {
+  const auto retried = partition.places.find(batch.tag);
+  const bool is_new = retried == partition.places.end();
+  if (is_new)
+    remove_obsolete(partition, batch.position);
+  else
+    remove_given_up(partition, *retried->second, now);
+  if (partition.queue.empty() || now - partition.failed_at > memory) {
     forget(found);
     return true;
   }
-  const auto retried = partition.places.find(batch.tag);
-  const bool is_new = retried == partition.places.end();
-  if (!is_new) remove_given_up(partition, *retried->second, now);
   if ((is_new ? place_for(batch.position, partition.queue) : retried->second) == partition.queue.begin()) return true;
 
   auto& stall = partition.stall;
@@ -34,13 +37,25 @@ bool OrderRule::is_next(const Batch& batch, Time now) {
   return false;
 }
 
-// A client can give up one refused batch after another. So the patience for each ends with that for the first.
+// A client that replaces a batch that was too large starts again from there. Java then sends the later batches in
+// order, and franz-go gives their sequences to other records.
+void OrderRule::remove_obsolete(ClosedPartition& partition, const SourcePosition& arrived) {
+  auto& queue = partition.queue;
+  const bool starts_again = queue.front().error == Error::Kind::too_large && arrived.replaces(queue.front().position);
+  while (!queue.empty() && (starts_again || arrived.fences(queue.front().position))) remove(partition, queue.begin());
+}
+
+// A client can give up one refused batch after another, so the patience for each ends with that for the first. When a
+// leader has come back, one retry is enough, because franz-go waits 5 s before its second.
 void OrderRule::remove_given_up(ClosedPartition& partition, const FailedBatch& retried, Time now) {
   const auto is_given_up = [&](const FailedBatch& first) {
+    using enum Error::Kind;
+    if (first.error == not_leader && now - first.failed_at > patience)
+      return first.last_response < retried.last_response;
     return first.last_response < retried.previous_response &&
-           (first.is_too_large || now - std::min(first.failed_at, partition.stall.began_at) > patience);
+           (first.error == too_large || now - std::min(first.failed_at, partition.stall.began_at) > patience);
   };
-  // It ends at `retried`, whose last response is later than its previous one.
+  // It ends at `retried` at the latest, whose last response is not before any of its own.
   while (is_given_up(partition.queue.front())) remove(partition, partition.queue.begin());
 }
 
@@ -73,10 +88,12 @@ void OrderRule::note_failure(const Batch& batch, const Error& error, Time now) {
     ++failed_count_;
   }
   auto& failed = *place->second;
-  failed.is_too_large = error.is_too_large;
+  failed.error = error.kind;
   failed.failed_at = partition.failed_at = now;
   failed.previous_response = std::exchange(failed.last_response, responses_);
   if (place->second == partition.queue.begin()) partition.stall = {now};
+  // The broker has refused it anyway, and the client's retries would go to another one.
+  if (error.kind == Error::Kind::not_leader) partition.stall = {partition.stall.began_at};
 }
 
 // The batch is stored, or refused for good.

@@ -18,8 +18,8 @@ namespace proxy {
 // Brokers check no sequence for a negative producer ID, so they would append the batches that are in flight behind a
 // failed one. A broker handles a connection's requests one at a time anyway. So a Produce request waits until the
 // previous one has its response, and a partition with failed batches admits only the first of them. The others get
-// NOT_ENOUGH_REPLICAS, and join that queue: at its end, but before the batches that follow them at their source. So
-// the halves of a split batch take its place, and a tool that goes back to its checkpoint is admitted at once.
+// NOT_ENOUGH_REPLICAS, and join that queue: at its end, but before the batches that they replace, or precede at their
+// source. So a changed batch, the halves of a split one, and a tool that goes back to its checkpoint all go first.
 //
 //   the connection:   ordinary --a copied batch--> copying
 //                        '-------the listener query-------'--> merge
@@ -27,9 +27,9 @@ namespace proxy {
 //   a partition:      open --an error--> closed --each failed batch has ended or is given up--> open
 //
 // A client does not say that it has given a batch up, changed it, or sent it to another broker. It shows that by
-// retrying a later batch twice, and not this one. Only such batches leave the queue. A partition must not open at some
-// point in time, because that could be between two retries, and librdkafka takes the later one's success for the
-// earlier one's too.
+// retrying a later batch twice and not this one, or by raising its epoch. Only such batches leave the queue. A
+// partition must not open at some point in time, because that could be between two retries, and librdkafka takes the
+// later one's success for the earlier one's too.
 //
 // Connections share nothing, because a client that has changed to another one does not bring its batches back here.
 class OrderRule {
@@ -54,8 +54,13 @@ class OrderRule {
   };
   // An error after which the client may send the batch's records again.
   struct Error {
+    enum class Kind : std::uint8_t {
+      retriable,
+      not_leader,  // the batch normally goes to another broker
+      too_large,   // the batch itself will not come back, but its halves may
+    };
     PartitionKey partition;
-    bool is_too_large = false;  // the batch itself will not come back, but its halves may
+    Kind kind = Kind::retriable;
   };
 
   void note_copied_batch() {
@@ -69,8 +74,8 @@ class OrderRule {
 
   // Whether the next Produce request has to wait for a response.
   bool must_wait() const { return applies() && unanswered_ > 0; }
-  // Whether the connection has exceeded `late_batches_max` or `failed_max`.
-  bool must_close() const { return is_out_of_patience_ || failed_count_ > failed_max; }
+  bool must_close() const { return is_out_of_patience_ || has_too_many_failures(); }
+  bool has_too_many_failures() const { return failed_count_ > failed_max; }
   // False: the batch is to be refused with a retriable error.
   bool admits(const Batch& batch, Time now) { return !applies() || closed_.empty() || is_next(batch, now); }
 
@@ -87,7 +92,7 @@ class OrderRule {
   struct FailedBatch {
     std::uint64_t tag = 0;
     SourcePosition position;
-    bool is_too_large = false;
+    Error::Kind error = {};  // its last one
     Time failed_at = {};
     // The numbers of the responses with its last two errors, or 0 for an error that it has not had.
     std::uint64_t last_response = 0, previous_response = 0;
@@ -109,6 +114,7 @@ class OrderRule {
 
   static Queue::iterator place_for(const SourcePosition& position, Queue& queue);
   bool is_next(const Batch& batch, Time now);
+  void remove_obsolete(ClosedPartition& partition, const SourcePosition& arrived);
   void remove_given_up(ClosedPartition& partition, const FailedBatch& retried, Time now);
   void note_failure(const Batch& batch, const Error& error, Time now);
   void note_end(const Batch& batch, Time now);

@@ -52,6 +52,15 @@ const char* denial_of(std::int16_t api_key) {
   return "this API is one of the source's `deny_apis`";
 }
 
+std::string reason_to_close(const OrderRule& order) {
+  if (order.has_too_many_failures())
+    return fmt::format("a copying tool has over {} failed batches: let it send fewer at a time", OrderRule::failed_max);
+  return fmt::format(
+      "a copying tool has sent only new batches for {0} s after an error: let it retry a failed batch at least twice "
+      "and for more than {0} s, and stop if that fails",
+      OrderRule::patience.count());
+}
+
 // What people point at a Kafka port by mistake; its first four bytes, read as a size, are far over any limit.
 std::string_view guess_protocol(std::span<const std::byte> bytes) {
   const auto begins_with = [&](std::string_view text) {
@@ -230,11 +239,7 @@ RequestStream::Status RequestStream::begin_produce(Bytes rest) {
     part_ = Part::drop;
     return Status::none;
   }
-  if (order.must_close())
-    return fail(fmt::format("a copying tool has sent only new batches for {} s after an error, or has over {} failed "
-                            "ones: let it retry a failed batch at least twice, and stop if that fails",
-                            OrderRule::patience.count(), OrderRule::failed_max),
-                Fault::Kind::over_limit);
+  if (order.must_close()) return fail(reason_to_close(order), Fault::Kind::over_limit);
   // These requests come densest, because they wait for nothing. Only a switch would have to read them again.
   if (preview.bare_batches > 0 && groups_ == nullptr) {
     request_ = {};

@@ -86,9 +86,13 @@ std::vector<OrderRule::Error> read_produce_errors(Bytes frame, const PendingResp
                              std::ranges::binary_search(pending.emptied, key) ||
                              std::ranges::binary_search(pending.carried, key, {}, &CarriedPartition::key);
     if (error.code != Code::invalid_record || !is_provoked) observer.on_produce_error(error);
-    const bool is_too_large = error.code == Code::message_too_large;  // the Java producer then splits the batch
-    if (!produce_errors::is_lasting(error.code) || is_too_large || (error.code == Code::invalid_record && is_deferred))
-      retriable.push_back({key, is_too_large});
+    using Kind = OrderRule::Error::Kind;
+    // Clients retry after CORRUPT_MESSAGE, although that seldom helps.
+    const bool is_retried = !produce_errors::is_lasting(error.code) || error.code == Code::corrupt_message ||
+                            (error.code == Code::invalid_record && is_deferred);
+    if (is_retried)
+      retriable.push_back({key, error.code == Code::not_leader_or_follower ? Kind::not_leader : Kind::retriable});
+    if (error.code == Code::message_too_large) retriable.push_back({key, Kind::too_large});
   });
   std::ranges::sort(retriable, {}, &OrderRule::Error::partition);
   return retriable;

@@ -315,10 +315,13 @@ Task Session::wait_for_room() {
   };
   if (requests_.awaits_session()) room_.cancel();  // run() sends its requests
   const bool is_behind_produce = requests_.awaits_produce_response();
+  const auto began_at = ready_at;
   awaits_room_ = true;
   while (is_blocked() && !is_over()) co_await Operation([this](auto done) { room_.async_wait(done); });
   awaits_room_ = false;
-  if (is_behind_produce && !is_over() && client_.has_peer_ended()) co_await drop_requests_if_gone();
+  // No client gives up on a quicker response, and asking the kernel would cost such a request 4 %.
+  const bool may_have_left = ready_at - began_at >= std::chrono::milliseconds(1) || to_client_.error();
+  if (is_behind_produce && may_have_left && !is_over() && client_.has_peer_ended()) co_await drop_requests_if_gone();
 }
 
 // A tool that has given up on its connection sends the waiting requests again. It differs from one that has closed only
@@ -329,7 +332,10 @@ Task Session::drop_requests_if_gone() {
     pause.expires_after(std::chrono::milliseconds(5));
     co_await Operation([&](auto done) { pause.async_wait(done); });
   }
-  if (client_.is_reset()) requests_.drop_answered_produces();
+  if (is_over() || !client_.is_reset()) co_return;
+  requests_.drop_answered_produces();
+  thread_.cut_offs.write(log::Level::warn, "a copying tool has gone: its waiting Produce requests are not forwarded",
+                         {{"source", source()}, {"peer", state_.peer()}});
 }
 
 // The next request waits, so that the responses to the session follow all of the client's.

@@ -105,18 +105,18 @@ class Failing:
 
 
 class FailSome(Failing):
-    """Every sixth admitted batch with at least `records_min` records gets the next of the errors."""
+    """Every sixth admitted batch with a number of records in the range gets the next of the errors."""
 
-    def __init__(self, errors=(NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER), records_min=1):
+    def __init__(self, errors=(NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC, NOT_LEADER), records_min=1, records_max=1000):
         super().__init__()
         self.numbers = itertools.count(1)
         self.errors = itertools.cycle(errors)
-        self.records_min = records_min
+        self.counts = range(records_min, records_max + 1)
         self.failures = 0
 
     def error_for(self, records):
         (count,) = struct.unpack_from(">i", records, RECORD_COUNT_AT)
-        if records[:8] != bytes(8) or count < self.records_min or next(self.numbers) % 6:
+        if records[:8] != bytes(8) or count not in self.counts or next(self.numbers) % 6:
             return None
         return next(self.errors)
 
@@ -135,6 +135,7 @@ class Outages(Failing):
         self.errors = [NOT_LEADER, TIMED_OUT, NOT_ENOUGH_REPLICAS]
         self.error, self.ends_at, self.successes = None, 0, 0
         self.recoveries = {}  # by error: the seconds from the outage's end to the next success
+        self.refusals = collections.Counter()  # by error: the proxy's own, after the outage's end
 
     def error_for(self, records):
         if self.successes >= 10 and self.errors:
@@ -143,6 +144,7 @@ class Outages(Failing):
 
     def note_response(self, error):
         self.successes += error == 0
+        self.refusals[self.error] += error == INVALID_RECORD
         if error == 0 and self.error:
             self.recoveries.setdefault(self.error, round(time.monotonic() - self.ends_at, 2))
 
@@ -284,7 +286,7 @@ class CopyingTool(OrderCase):
 class ReroutedProducers(OrderCase):
     """Idempotent producers whose IDs the proxy maps, so that no broker checks their sequences."""
 
-    def assert_exact(self, client, script):
+    def assert_exact(self, client, script, gives_up=False):
         """`client` returns a producer's command, and how to stop it if closing its standard input does not."""
         first = ports.free_ports(4)
         relays = [Unmarking(("127.0.0.1", first + index)) for index in range(4)]
@@ -306,15 +308,17 @@ class ReroutedProducers(OrderCase):
         self.assertEqual(0, producer.returncode)
         result = json.loads(output.splitlines()[-1])
         failed = result.get("failed", [])
+        self.assertEqual(gives_up, bool(failed))
         batches, numbers = self.stored()
         self.assertEqual([one for one in range(result["acknowledged"] + len(failed)) if one not in failed], numbers)
         self.assertLess(max(batch.producer_id for batch in batches), -1)
         self.assertEqual(0, prometheus.scrape(self.admin)["mirrorpid_client_faults_total"], self.proxy.log())
         return failed
 
-    def assert_exact_after_outages(self, client):
-        failed = self.assert_exact(client, outages := Outages())
+    def assert_exact_after_outages(self, client, gives_up=False):
+        failed = self.assert_exact(client, outages := Outages(), gives_up)
         print(f"{client.__name__}: {len(failed)} failed sends; seconds to recover, by error: {outages.recoveries}")
+        print(f"{client.__name__}: the proxy's refusals after each outage: {dict(+outages.refusals)}")
         return failed
 
     def java(self, to):
@@ -328,8 +332,11 @@ class ReroutedProducers(OrderCase):
     def franz_go(self, to):
         return [*client_programs.go_program("numbers"), programs.endpoint(to), self.topic], None
 
-    def sarama(self, to):
-        return [*client_programs.go_program("saramanumbers"), programs.endpoint(to), self.topic], None
+    def sarama(self, to, mode="sync"):
+        return [*client_programs.go_program("saramanumbers"), programs.endpoint(to), self.topic, mode], None
+
+    def asynchronous_sarama(self, to):
+        return self.sarama(to, "async")
 
     def test_java(self):
         self.assert_exact(self.java, FailSome())
@@ -343,6 +350,9 @@ class ReroutedProducers(OrderCase):
     def test_java_splits_batches_that_are_too_large(self):
         self.assert_exact(self.java, FailSome([TOO_LARGE], records_min=2))
 
+    def test_java_gives_up_records_that_are_too_large(self):
+        self.assert_exact(self.java, FailSome([TOO_LARGE], records_max=1), gives_up=True)
+
     def test_java_after_outages(self):
         self.assert_exact_after_outages(self.java)
 
@@ -353,6 +363,10 @@ class ReroutedProducers(OrderCase):
         self.assert_exact_after_outages(self.franz_go)
 
     def test_sarama_gives_batches_up_in_outages_and_then_goes_on(self):
-        failed = self.assert_exact_after_outages(self.sarama)
+        failed = self.assert_exact_after_outages(self.sarama, gives_up=True)
         # A send fails after three backoffs of 100 ms. So a second of errors and three of refusals fail at most 14.
-        self.assertIn(len(failed), range(1, 3 * 14 + 1))
+        self.assertLessEqual(len(failed), 3 * 14)
+
+    def test_asynchronous_sarama_goes_on_with_its_connection(self):
+        """It sends a batch only once if its records have used up their retries while they waited."""
+        self.assert_exact_after_outages(self.asynchronous_sarama, gives_up=True)

@@ -17,10 +17,15 @@ using Batch = OrderRule::Batch;
 using Errors = std::vector<OrderRule::Error>;
 using Time = OrderRule::Time;
 
-enum class Reply : std::uint8_t { stored, retriable, too_large };
+enum class Reply : std::uint8_t { stored, retriable, not_leader, too_large };
 
 PartitionKey partition(int index) {
   return {.topic = 1, .partition = index};
+}
+
+OrderRule::Error::Kind kind_of(Reply reply) {
+  using enum OrderRule::Error::Kind;
+  return reply == Reply::too_large ? too_large : reply == Reply::not_leader ? not_leader : retriable;
 }
 
 struct Connection {
@@ -31,7 +36,7 @@ struct Connection {
     rule.note_request();
     const bool is_admitted = rule.admits(batch, now);
     Errors errors;
-    if (!is_admitted || reply != Reply::stored) errors.push_back({batch.partition, reply == Reply::too_large});
+    if (!is_admitted || reply != Reply::stored) errors.push_back({batch.partition, kind_of(reply)});
     rule.note_response(std::array{batch}, errors, now);
     return is_admitted;
   }
@@ -62,9 +67,11 @@ TEST_CASE("whatever a client does with its failed batches, their order holds, an
       REQUIRE(std::ranges::is_sorted(log));
       REQUIRE(log.size() + given_up.size() == Simulation::records);
     }
-    // With five batches that each wait for a second, such a client takes longer to catch up without any stall.
-    if (habit != retries_each_alone) REQUIRE(outcome.longest_stall / 1ms <= 3000);
-    if (habit != gives_up_at_once && habit != changes_bytes) REQUIRE(outcome.closed_connections == 0);
+    REQUIRE(outcome.longest_stall / 1ms <= 3000);
+    // A client that retries in any order is refused for as long as it keeps sending later batches first.
+    if (habit != retries_each_alone) REQUIRE(outcome.longest_recovery / 1ms <= 3000);
+    const bool may_repeat_nothing = habit == gives_up || habit == gives_up_at_once || habit == changes_bytes;
+    if (!may_repeat_nothing) REQUIRE(outcome.closed_connections == 0);
     refusals += outcome.refusals;
   }
   CHECK(refusals > 0);
@@ -157,14 +164,50 @@ TEST_CASE("the batches of two source partitions keep their own orders, even at e
   CHECK(connection.exchange(at_offset(95, 1)));
 }
 
+TEST_CASE("a batch at the position of a failed one may go first, but does not end the wait for it") {
+  Connection connection;
+  connection.exchange(at_offset(100), Reply::retriable);
+  CHECK(connection.exchange(at_offset(100, 1)));
+  CHECK_FALSE(connection.exchange(at_offset(110)));
+  CHECK(connection.exchange(at_offset(100)));
+  CHECK(connection.exchange(at_offset(110)));
+}
+
 TEST_CASE("the halves of a batch that is too large take its place without a wait") {
   Connection connection;
   connection.exchange(at_offset(10), Reply::too_large);
   CHECK_FALSE(connection.exchange(at_offset(20)));
-  const std::array round{at_offset(10, 1), at_offset(15), at_offset(20)};
-  for (int count = 0; count < 2; ++count)
-    for (const auto& batch : round) CHECK_FALSE(connection.exchange(batch));
-  for (const auto& batch : round) CHECK(connection.exchange(batch));
+  for (const auto& batch : {at_offset(10, 1), at_offset(15), at_offset(20)}) CHECK(connection.exchange(batch));
+}
+
+TEST_CASE("a tool that skips a batch that is too large goes on at its second retry") {
+  Connection connection;
+  connection.exchange(at_offset(10), Reply::too_large);
+  for (const bool is_admitted : {false, false, true}) CHECK(connection.exchange(at_offset(20)) == is_admitted);
+}
+
+TEST_CASE("a producer's new epoch ends the wait for its old batches, and a source's new epoch does not") {
+  for (const bool is_from_log : {false, true}) {
+    const auto at = [&](std::int16_t epoch, std::uint32_t sequence) {
+      const SourcePosition position{.producer = 7, .sequence = sequence, .epoch = epoch, .is_from_log = is_from_log};
+      return Batch{partition(0), sequence + 100 * static_cast<std::uint64_t>(epoch), position};
+    };
+    Connection connection;
+    connection.exchange(at(3, 10), Reply::retriable);
+    CHECK_FALSE(connection.exchange(at(3, 20)));
+    CHECK_FALSE(connection.exchange(at(4, 10)));
+    CHECK(connection.exchange(at(4, 0)) == !is_from_log);
+  }
+}
+
+TEST_CASE("a leader that has come back admits the first retry of a tool with many batches in flight") {
+  Connection connection;
+  for (std::uint64_t tag = 0; tag < 10; ++tag) connection.exchange(tag, Reply::not_leader);
+  connection.now += 8s;
+  for (std::uint64_t tag = 10; tag < 20; ++tag) CHECK_FALSE(connection.exchange(tag));
+  CHECK_FALSE(connection.rule.must_close());
+  CHECK_FALSE(connection.exchange(11));
+  for (std::uint64_t tag = 10; tag < 20; ++tag) CHECK(connection.exchange(tag));
 }
 
 TEST_CASE("a partition without errors is forgotten, also if it gets no further batch") {

@@ -35,11 +35,14 @@ bool Simulation::is_done() const {
 OrderRule::Batch Simulation::as_seen(const Batch& batch) const {
   const std::uint32_t start = 1 - records / 2;
   const bool is_copy = sends_offsets_ && habit_ != Habit::changes_epoch;
-  return {.partition = {.topic = 1, .partition = batch.partition},
-          .tag = batch.first | std::uint64_t{batch.end} << 16U | std::uint64_t{batch.epoch + batch.variant} << 32U,
-          .position = {.offset = is_copy ? start + batch.first : 0,
-                       .producer = is_copy ? 0 : 1 + batch.epoch,
-                       .sequence = (start + batch.first) & INT32_MAX}};
+  return {
+      .partition = {.topic = 1, .partition = batch.partition},
+      .tag = batch.first | std::uint64_t{batch.end} << 16U | std::uint64_t{batch.epoch + batch.variant} << 32U,
+      .position = {.offset = is_copy ? start + batch.first : 0,
+                   .producer = is_copy ? 0U : 1U,
+                   .sequence = (batch.epoch == 0 ? start + batch.first : batch.first - batch.epoch_start) & INT32_MAX,
+                   .epoch = static_cast<std::int16_t>(batch.epoch),
+                   .is_from_log = is_copy}};
 }
 
 std::optional<Simulation::Batch> Simulation::next_batch(int partition) {
@@ -58,23 +61,25 @@ std::optional<Simulation::Batch> Simulation::next_batch(int partition) {
       if (begins_round)
         for (auto& later : failed) later.due_at = {};
       if (begins_round && habit_ == Habit::changes_bytes) ++batch.variant;
-      batch.epoch = producer.epoch;
       return batch;
     }
     if (!is_alone || producer.in_flight + failed.size() >= window_) return std::nullopt;
   }
   if (producer.next == records) return std::nullopt;
   const auto first = std::exchange(producer.next, producer.next + batch_records);
-  return Batch{.partition = partition, .first = first, .end = producer.next, .epoch = producer.epoch};
+  return Batch{.partition = partition, .first = first, .end = producer.next};
 }
 
 void Simulation::send() {
   Request request;
   for (int partition = 0; partition < partitions; ++partition) {
-    const auto batch = chance(70) ? next_batch(partition) : std::nullopt;
+    auto batch = chance(70) ? next_batch(partition) : std::nullopt;
     if (!batch) continue;
+    auto& producer = producers_[static_cast<std::size_t>(partition)];
+    batch->epoch = producer.epoch;
+    batch->epoch_start = producer.epoch_start;
     request.batches.push_back(*batch);
-    ++producers_[static_cast<std::size_t>(partition)].in_flight;
+    ++producer.in_flight;
   }
   if (!request.batches.empty()) sent_.push_back(std::move(request));
 }
@@ -97,13 +102,16 @@ Simulation::Reply Simulation::reply_to(const Batch& batch) {
   }
   if (!is_admitted) {
     ++outcome_.refusals;
-    outcome_.longest_stall = std::max(outcome_.longest_stall, now_ - producer.broker_error_at);
+    const auto recovery = now_ - producer.broker_error_at;
+    outcome_.longest_recovery = std::max(outcome_.longest_recovery, recovery);
+    outcome_.longest_stall = std::max(outcome_.longest_stall, std::min(recovery, now_ - producer.stored_at));
     return Reply::retriable;
   }
   for (const auto record : std::views::iota(batch.first, batch.end)) {
     if (!producer.is_stored[record]) outcome_.partitions[index].log.push_back(record);
     producer.is_stored[record] = true;
   }
+  producer.stored_at = now_;
   return Reply::stored;
 }
 
@@ -112,9 +120,11 @@ void Simulation::respond() {
   forwarded_.pop_front();
   std::vector<OrderRule::Batch> batches;
   std::vector<OrderRule::Error> errors;
+  using Kind = OrderRule::Error::Kind;
   for (const auto& [batch, reply] : std::views::zip(request.batches, request.replies)) {
     batches.push_back(as_seen(batch));
-    if (reply != Reply::stored) errors.push_back({batches.back().partition, reply == Reply::too_large});
+    if (reply != Reply::stored)
+      errors.push_back({batches.back().partition, reply == Reply::too_large ? Kind::too_large : Kind::retriable});
   }
   rule_->note_response(batches, errors, now_);
 }
@@ -139,6 +149,7 @@ void Simulation::take_error(Batch batch, Reply reply) {
   if (habit_ == Habit::gives_up_at_once || (habit_ == Habit::gives_up && batch.failures > 3)) return give_up(batch);
   if (habit_ == Habit::changes_epoch && is_oldest && batch.failures > 5 && now_ < outage_ends_at_) {
     ++producer.epoch;
+    producer.epoch_start = batch.end;
     return give_up(batch);
   }
   if (reply == Reply::too_large) {

@@ -38,7 +38,8 @@ class Simulation {
   };
   struct Outcome {
     std::vector<Partition> partitions = std::vector<Partition>(Simulation::partitions);
-    Duration longest_stall = {};  // from the broker's last error in a partition to a refusal there
+    Duration longest_recovery = {};  // from the broker's last error in a partition to a refusal there
+    Duration longest_stall = {};     // the same, but from the last stored batch if that is later
     int refusals = 0, closed_connections = 0;
   };
 
@@ -52,13 +53,14 @@ class Simulation {
     std::uint32_t epoch = 0, variant = 0;
     int failures = 0;
     Time due_at = {};
+    std::uint32_t epoch_start = 0;  // the record with the sequence 0
   };
   struct Producer {
-    std::uint32_t next = 0, epoch = 0;
+    std::uint32_t next = 0, epoch = 0, epoch_start = 0;
     std::vector<Batch> failed;
     std::size_t in_flight = 0;
     std::vector<bool> is_stored = std::vector<bool>(records);
-    Time broker_error_at = {};
+    Time broker_error_at = {}, stored_at = {};
   };
   enum class Reply : std::uint8_t { stored, retriable, too_large };
   struct Request {

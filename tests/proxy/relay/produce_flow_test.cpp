@@ -158,7 +158,6 @@ TEST_CASE("the halves of a producer's batch that is too large precede the batch 
   Connection connection(defaults);
   CHECK(outcome_of(connection, at(0, 1), too_large) == Outcome::mapped);
   CHECK(outcome_of(connection, at(10, 2)) == Outcome::behind_another);
-  for (int count = 0; count < 2; ++count) CHECK(outcome_of(connection, at(0, 3)) == Outcome::behind_another);
   CHECK(outcome_of(connection, at(0, 3)) == Outcome::mapped);
   CHECK(outcome_of(connection, at(5, 4)) == Outcome::mapped);
   CHECK(outcome_of(connection, at(10, 2)) == Outcome::mapped);

@@ -1,5 +1,6 @@
-// An idempotent sarama producer with its default retries, for proxy/test_order.py: saramanumbers BOOTSTRAP TOPIC.
+// An idempotent sarama producer with its default retries, for proxy/test_order.py: saramanumbers BOOTSTRAP TOPIC MODE.
 // It writes up to 50 records a second until its standard input ends, and lists those that it has given up.
+// In the mode `sync`, each record waits for the result of the one before.
 package main
 
 import (
@@ -23,25 +24,35 @@ func must[T any](value T, err error) T {
 
 func main() {
 	config := sarama.NewConfig()
-	// sarama refuses idempotence without the next two, and a synchronous producer without the last.
+	// sarama refuses idempotence without the next two, and reports successes only with the last.
 	config.Producer.Idempotent = true
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Net.MaxOpenRequests = 1
 	config.Producer.Return.Successes = true
-	producer := must(sarama.NewSyncProducer([]string{os.Args[1]}, config))
-	defer producer.Close()
+	producer := must(sarama.NewAsyncProducer([]string{os.Args[1]}, config))
 	var hasEnded atomic.Bool
 	go func() {
 		must(io.ReadAll(os.Stdin))
 		hasEnded.Store(true)
 	}()
-	records, failed := 0, []int{}
-	for pace := time.Tick(20 * time.Millisecond); !hasEnded.Load(); records++ {
-		<-pace
+	records, acknowledged, failed := 0, 0, []int{}
+	pace := time.Tick(20 * time.Millisecond)
+	for isDue := false; !hasEnded.Load() || acknowledged+len(failed) < records; {
+		var input chan<- *sarama.ProducerMessage
+		if isDue && !hasEnded.Load() && (os.Args[3] != "sync" || acknowledged+len(failed) == records) {
+			input = producer.Input()
+		}
 		value := sarama.StringEncoder(fmt.Sprintf("record-%d;", records))
-		if _, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: os.Args[2], Value: value}); err != nil {
-			failed = append(failed, records)
+		select {
+		case <-pace:
+			isDue = true
+		case input <- &sarama.ProducerMessage{Topic: os.Args[2], Value: value, Metadata: records}:
+			records, isDue = records+1, false
+		case <-producer.Successes():
+			acknowledged++
+		case failure := <-producer.Errors():
+			failed = append(failed, failure.Msg.Metadata.(int))
 		}
 	}
-	fmt.Printf("{\"acknowledged\":%d,\"failed\":%s}\n", records-len(failed), must(json.Marshal(failed)))
+	fmt.Printf("{\"acknowledged\":%d,\"failed\":%s}\n", acknowledged, must(json.Marshal(failed)))
 }
