@@ -139,8 +139,8 @@ TEST_CASE("the batches that a client gives up after refusals do not prolong its 
   Connection connection;
   connection.exchange(0, Reply::retriable);
   const auto failed_at = connection.now;
-  std::uint64_t attempts = 0;
-  while (attempts < 1000 && !connection.exchange(1 + attempts++ / 4)) connection.now += 100ms;
+  for (std::uint64_t attempt = 0; attempt < 1000 && !connection.exchange(1 + attempt / 4); ++attempt)
+    connection.now += 100ms;
   CHECK(connection.now - failed_at <= OrderRule::patience + 300ms);
   CHECK(connection.exchange(1000));
   CHECK_FALSE(connection.rule.must_close());
