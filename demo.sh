@@ -47,11 +47,11 @@ case $* in
   *) echo "demo.sh: unknown arguments '$*'. Use $usage" >&2 && exit 2 ;;
 esac
 
-targets=(mirrorpid_demo) minutes="3 to 6"
+targets=(mirrorpid_demo) minutes="3 to 8"
 # An outdated program must not stay where `cmake --install` would take it from.
 [ ! -e build/release/mirrorpid ] || targets+=(mirrorpid)
 if [ "$*" = --kafka ]; then
-  targets=(mirrorpid) minutes="7 to 12"
+  targets=(mirrorpid) minutes="7 to 18"
   install_packages demo
   require_programs "run Kafka" "${JAVA_HOME:+$JAVA_HOME/bin/}java" mvn python3
   echo "The demo on real brokers takes about 2 minutes." >&2
