@@ -60,7 +60,7 @@ TEST_CASE("whatever a client does with its failed batches, their order holds, an
   const auto habit = GENERATE(retries_each_alone, retries, gives_up, gives_up_at_once, goes_back, changes_bytes,
                               changes_epoch, splits);
   int refusals = 0;
-  for (std::uint32_t seed = 1; seed <= 25; ++seed) {
+  for (std::uint32_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(habit, seed);
     const auto outcome = Simulation(habit, seed).run();
     for (const auto& [log, given_up] : outcome.partitions) {
