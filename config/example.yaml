@@ -150,7 +150,7 @@ mirrors:
     # pipelining: on                  # the faster write path for partitions that holes hold back
     # hold_offsets: on                # offsets wait for all that was written before their commits; or 20m, off
     # linger: 100ms                   # as for a merge
-    # accept: [open_copy]             # the codes of findings that do not stop this mirror
+    # accept: [open_copy:news]        # findings that do not stop this mirror, as CODE:SUBJECT
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it
 

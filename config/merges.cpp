@@ -49,6 +49,9 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
   read_patterns(reader, section.find("paused"), merge.paused);
+  if (merge.paused.size() == 1 && boost::regex_match(merge.paused[0], boost::regex("true|yes|on", boost::regex::icase)))
+    reader.complain(section.find("paused")->key->place,
+                    "'paused' takes topics, so this pauses nothing: write paused: ['.*'] to pause all");
   read_patterns(reader, section.find("groups"), merge.groups);
   if (!merge.groups.empty() && merge.partitions)
     reader.complain(section.find("groups")->key->place,

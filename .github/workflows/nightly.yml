@@ -12,8 +12,8 @@ jobs:
       fail-fast: false
       matrix:
         part: [default, rest, simulations, planted-bugs, sanitizers, threads, kafka-upgrades, kafka-guides, kafka-proxy,
-               kafka-merge, kafka-mirror-faults, kafka-cutover, kafka-mirror, kafka-switch-kills, kafka-switch-clients,
-               kafka-switch, installation, deployment, compilers, fuzz]
+               kafka-admission, kafka-merge, kafka-mirror-faults, kafka-cutover, kafka-mirror, kafka-switch-kills,
+               kafka-switch-clients, kafka-switch, installation, deployment, compilers, fuzz]
     uses: ./.github/workflows/run.yml
     with:
       name: ${{ matrix.part }}

@@ -37,7 +37,7 @@ struct Copy {
   Start start = {};
   bool pipelining = true;                // whether batches may be sent with acks=0, ahead of one that is acknowledged
   std::chrono::milliseconds linger{35};  // between two fetches from a broker, once the job has caught up
-  std::set<std::string> accepted = {};   // the codes of findings that do not stop it
+  std::set<std::string> accepted = {};   // the findings that do not stop it; see accepted.hpp
   Origin origin = Origin::command_line;  // there, `name` means nothing
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp

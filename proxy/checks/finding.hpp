@@ -18,6 +18,10 @@ enum class Severity {
 
 const char* name_of(Severity severity);
 
+// What the subjects of a finding are. An acceptance names the topic of a partition, and the group of "GROUP in
+// PARTITION". It names a pattern as it is written, whereas its own patterns match the other kinds.
+enum class SubjectKind { name, pattern, partition, group_in_partition };
+
 // Each part of the program defines its types as constants, whose addresses identify them. docs/findings.md lists the
 // codes.
 struct FindingType {
@@ -26,6 +30,7 @@ struct FindingType {
   const char* link = ". ";       // between the message and the remedy
   const char* if_accepted = "";  // what it costs to go on with --accept, unless the message says that
   bool fails_failover = false;   // a failover goes on, and then fails, because more than the latest records is missing
+  SubjectKind subject = SubjectKind::name;
 };
 
 struct Finding {

@@ -24,6 +24,7 @@ NOT_IN_CI = (
     "test_examples.py",
     "test_walkthrough.py",
     "*_upgrade.py",
+    "admission/*",
     *in_package("merge", "merge_checklist merge_day_two merge_defaults merge_earlier_copies merge_events"),
     *in_package("merge", "merge_first_day merge_following merge_groups merge_guide merge_healthy merge_import_config"),
     *in_package("merge", "merge_linger merge_mirror_maker merge_old_source merge_oldest merge_operation merge_quota"),
@@ -45,6 +46,7 @@ ALONE = (
 PARTS = {
     "kafka-upgrades": ("*_upgrade.py",),
     "kafka-proxy": ("proxy/*",),
+    "kafka-admission": ("admission/*",),
     "kafka-merge": ("merge/*",),
     "kafka-mirror-faults": in_package("mirror", "copying_faults backfill"),
     "kafka-cutover": in_package("mirror", "cutover* pipeline_failover lineage"),

@@ -1,4 +1,5 @@
 #include "config/merges.hpp"
+#include "config/accepted.hpp"
 #include "tests/config/files.hpp"
 
 namespace config::test {
@@ -104,6 +105,16 @@ TEST_CASE("accepted findings are a list or one text") {
         std::set<std::string>{"shared_keys", "topics_differ"});
 }
 
+TEST_CASE("an acceptance can have a subject, and one without gets a note") {
+  const auto loaded = load_merge("accept: [shared_keys:users, 'open_copy:a{1,2}', topics_differ]");
+  REQUIRE(loaded.problems.empty());
+  const auto& copy = loaded.config.merges.at(0);
+  CHECK(copy.accepted == std::set<std::string>{"shared_keys:users", "open_copy:a{1,2}", "topics_differ"});
+  const auto notes = describe_bare_codes(copy);
+  REQUIRE(notes.size() == 1);
+  CHECK(notes.front().ends_with("Write topics_differ:TOPIC"));
+}
+
 TEST_CASE("a merge can rename its topics, keep batches and add a header") {
   const auto loaded = load_merge("into: 'eu.{topic}', batches: keep, origin_header: origin");
   REQUIRE(loaded.problems.empty());
@@ -158,6 +169,10 @@ TEST_CASE("what a merge cannot do is refused") {
       {"into: 'e u.{topic}'", "", "letters"},
       {"batches: joined", "", "join"},
       {"accept: [doubts]", "", "is not a finding that a merge can accept: use ends_compaction"},
+      {"accept: [shared_keys: users]", "", "without a space"},
+      {"accept: 'shared_keys:'", "", "as in shared_keys:TOPIC"},
+      {"accept: 'shared_keys:('", "", "has a subject that"},
+      {"paused: true", "", "pauses nothing"},
       {"linger: 20", "", "is no duration"},
       {"linger: 2s", "", "1s"},
       {"origin_header: 'my origin'", "", "is not a header's name"},

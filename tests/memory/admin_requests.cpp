@@ -102,6 +102,11 @@ std::int16_t Handler::create_topic(const std::string& topic, kafka::TopicShape s
   return controller_allows(Permission::describe_configs, Resource::topic, topic) ? shape.replication_factor : unknown;
 }
 
+kafka::Configs Handler::describe_new_topic(const std::string& topic) const {
+  if (create_topic(topic, {1}, {}, AdminMode::validate_only) < 0) return {};
+  return describe_topic_config(cluster_.node(node_).defaults, {}).values;
+}
+
 bool Handler::create_partitions(const std::string& topic, std::int32_t total) const {
   require_at_controller(Permission::alter, Resource::topic, topic);
   auto& existing = cluster_.topic(topic);

@@ -116,6 +116,8 @@ kafka::Subscription Handler::describe_subscription(const kafka::Group& group) co
   const auto* found = described_group(group.id);
   if (found == nullptr || found->type != group.type) refuse(Code::group_id_not_found);
   kafka::Subscription subscription;
+  if (group.type == GroupType::share)
+    for (const auto& entry : *group_offsets(group)) subscription.topics.insert(entry.first.topic);
   for (const auto& member : found->describe().members)
     if (member.topics) subscription.topics.insert(member.topics->begin(), member.topics->end());
   for (const auto& topic : subscription.topics) require(Permission::describe, Resource::topic, topic);

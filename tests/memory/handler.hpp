@@ -48,6 +48,7 @@ class Handler {
   kafka::Configs describe_defaults(const std::string& topic) const;
   std::int16_t create_topic(const std::string& topic, kafka::TopicShape shape, const kafka::Configs& configs,
                             kafka::AdminMode mode) const;
+  kafka::Configs describe_new_topic(const std::string& topic) const;
   bool create_partitions(const std::string& topic, std::int32_t total) const;
   Nothing reassign(const TopicPartition& partition, const std::vector<std::int32_t>& replicas) const;
   Nothing alter_config(const std::string& topic, const kafka::ConfigChanges& changes, kafka::AdminMode mode) const;

@@ -206,6 +206,9 @@ class MemoryBroker final : public kafka::Broker {
                                    kafka::AdminMode mode) override {
     return write("CreateTopics", nullptr, &Handler::create_topic, topic, shape, std::move(configs), mode);
   }
+  Async<kafka::Configs> describe_new_topic(const std::string& topic) override {
+    return read("CreateTopics", &Handler::describe_new_topic, topic);
+  }
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override {
     return write("CreatePartitions", std::move(guard), &Handler::create_partitions, topic, total);
   }

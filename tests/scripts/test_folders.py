@@ -23,7 +23,7 @@ ROOMS = {  # a room includes itself and those behind it
                           "lifecycle", "replication", "model"),
     "proxy/jobs/merge": ("trial", "instance", "import", "groups", "inspect", "following", "topics", "position",
                          "recovery", "sending", "matching", "model", "schemas"),
-    "proxy/jobs/copy": ("trial", "records", "reading", "preflight", "topics", "model"),
+    "proxy/jobs/copy": ("trial", "records", "reading", "preflight", "admission", "topics", "model"),
     "proxy/jobs/switching": ("command", "instance", "preflight", "handover", "journal"),
     "proxy/relay/filters": ("rebuild", "switch"),
     "proxy/kafka/clusters": ("wire", "auth"),

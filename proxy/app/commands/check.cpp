@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
+#include "config/accepted.hpp"
 #include "proxy/app/commands/check/clusters.hpp"
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/commands/trial.hpp"
@@ -68,6 +69,15 @@ void print_clusters(const config::Config& config, const CheckReport& report, Che
                         to_string(copy->source.bootstrap_servers.front())));
 }
 
+void note_bare_codes(const config::Config& config) {
+  const auto note = [](const std::string& job, const config::Copy& copy) {
+    for (const auto& line : config::describe_bare_codes(copy))
+      std::fprintf(stderr, "note: %s: %s\n", job.c_str(), line.c_str());
+  };
+  for (const auto* copy : copies_of(config)) note(fmt::format("{} {}", copy->kind(), copy->name), *copy);
+  if (config.switching) note("switch", config.switching->mirror);
+}
+
 json::object check_json(const std::string& path, const config::Config& config, const CheckReport& report,
                         CheckDepth depth) {
   json::array sources, nodes, rehearsals;
@@ -104,6 +114,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     std::fputs(first_configuration, stdout);
   }
   if (!config) return exit_usage;
+  note_bare_codes(*config);
   // `serve` starts in spite of these, because one user's file must not lock out the others.
   const auto users = read_users(*config);
   for (const auto& problem : users->findings.problems) std::fprintf(stderr, "%s\n", problem.c_str());

@@ -12,8 +12,8 @@
 #include "proxy/base/output.hpp"
 #include "proxy/checks/finding_json.hpp"
 #include "proxy/jobs/merge/instance/merge_job.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 namespace proxy {
 namespace {

@@ -62,7 +62,8 @@ int plan_and_commit(EventLoop& loop, const group_move::NamedMerge& merge, const 
     print(boost::json::serialize(plan_json(plan, commits && !is_refused)));
   } else {
     for (const auto& refusal : plan.refusals.all()) print("problem: " + log::printable(coded_text(refusal)));
-    print(commits && !is_refused ? "The positions are set. Start the merge again." : "Nothing was changed.");
+    const std::string next = plan.is_running ? "Take the topics out of `paused`." : "Start the merge again.";
+    print(commits && !is_refused ? "The positions are set. " + next : "Nothing was changed.");
     ExplainHint hint;
     hint.note(plan.refusals.all());
     std::fputs(hint.line().c_str(), stdout);

@@ -67,6 +67,8 @@ class Broker {
   // The topic's replication factor. -1 if it exists already, or if the principal may not describe its configuration.
   virtual Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                            AdminMode mode) = 0;
+  // The settings that the topic would get if it were created without any. Empty if they may not be described.
+  virtual Async<Configs> describe_new_topic(const std::string& topic) = 0;
   // False: the topic has that many partitions already.
   virtual Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) = 0;
   // Returns when the controller has begun the move. Asking for the present replicas changes nothing.
@@ -87,7 +89,8 @@ class Broker {
                                                                 SendGuard guard) = 0;
   virtual Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) = 0;
   virtual Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) = 0;
-  // Of the consumer or the streams protocol. Its topics include those that a regular expression has matched.
+  // Of the consumer or the streams protocol. Its topics include those that a regular expression has matched. A share
+  // group's are those that it has ever been assigned.
   virtual Async<Subscription> describe_subscription(const Group& group) = 0;
   // Of any protocol. Empty if the group does not exist.
   virtual Async<GroupDescription> describe_group(const Group& group) = 0;
@@ -115,7 +118,7 @@ class Broker {
   virtual Async<Permissions> permissions(const std::string& topic) = 0;
   // Throws an authorization failure unless the principal has `read` or `describe` on the group.
   virtual Async<Nothing> probe_group(const std::string& group, Permission permission) = 0;
-  // Nothing if the cluster has no authorizer.
+  // Nothing if the cluster has no authorizer. Throws `unsupported_api` if its authorizer does not list ACLs.
   virtual Async<std::optional<Acls>> describe_acls() = 0;
   // Returns the ACLs that the cluster does not accept. Other errors are thrown, and some ACLs may exist then.
   virtual Async<RefusedAcls> create_acls(std::vector<Acl> acls, SendGuard guard) = 0;

@@ -108,6 +108,7 @@ class Client {
   Async<Configs> describe_defaults_at(std::int32_t node, const std::string& topic);  // see Broker
   // The replication factor; see Broker.
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
+  Async<Configs> describe_new_topic(const std::string& topic);  // see Broker
   // False: the topic has that many partitions already.
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard);
   Async<> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas, SendGuard guard);  // see Broker
@@ -127,6 +128,7 @@ class Client {
   // The members of a classic consumer group.
   Async<std::vector<GroupMember>> members(const std::string& group);
   Async<Subscription> subscription(Group group);
+  Async<std::set<std::string>> share_group_topics(Group group);
   // Broker describes these. While this client has a placeholder in a group, it commits as that member.
   Async<GroupDescription> describe_group(const Group& group);
   Async<Membership> add_placeholder(std::string group, GroupProtocol protocol,

@@ -56,6 +56,7 @@ class Cluster {
   // One of Kafka's tools with the options that connect an administrator to this cluster.
   std::string tool_command(std::string_view tool) const;
   std::string principal() const { return transport_->principal(); }
+  bool uses_iam() const { return uses_iam_; }
   bool is_listener() const { return transport_->is_listener(); }
   SchemaRegistry* schema_registry() const { return transport_->schema_registry(); }
   FetchPressure fetch_pressure() const { return transport_->fetch_pressure(); }

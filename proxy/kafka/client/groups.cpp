@@ -114,6 +114,13 @@ Async<Subscription> Client::subscription(Group group) {
   co_return all;
 }
 
+Async<std::set<std::string>> Client::share_group_topics(Group group) {
+  auto subscription =
+      co_await to_coordinator<Subscription>(CoordinatorType::group, {"DescribeShareGroupOffsets", "Describe", group.id},
+                                            [&](Broker& to) { return to.describe_subscription(group); });
+  co_return std::move(subscription.topics);
+}
+
 Async<std::vector<GroupMember>> Client::members(const std::string& group) {
   return to_coordinator<std::vector<GroupMember>>(group, "DescribeGroups",
                                                   [group](Broker& to) { return to.describe_classic_group(group); });

@@ -100,6 +100,11 @@ Async<std::int16_t> Client::create_topic(const std::string& topic, TopicShape sh
                                         [&](Broker& to) { return to.create_topic(topic, shape, configs, mode); });
 }
 
+Async<Configs> Client::describe_new_topic(const std::string& topic) {
+  return cluster_.request<Configs>(metadata().controller, {"CreateTopics", "Create", topic},
+                                   [&](Broker& to) { return to.describe_new_topic(topic); });
+}
+
 Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {
   return cluster_.request<bool>(metadata().controller, {"CreatePartitions", "Alter", topic},
                                 [&](Broker& to) { return to.create_partitions(topic, total, guard); });

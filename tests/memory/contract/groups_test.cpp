@@ -95,6 +95,7 @@ TEST_CASE_METHOD(Contract, "a share group has start offsets without metadata") {
   const auto start = await(admin.group_offsets(group))->at(partition);
   CHECK((start.offset == 3 && start.metadata.empty()));
   CHECK(listed(*this, admin, group.id).value().type == GroupType::share);
+  CHECK(await(admin.share_group_topics(group)) == std::set{partition.topic});
   CHECK(await(admin.group_offsets({group.id}))->empty());
   CHECK(error_of(admin.commit_offsets({group.id}, {{partition, {1}}}, nullptr)) == Code::group_id_not_found);
 }

@@ -41,6 +41,11 @@ TEST_CASE_METHOD(Contract, "CreateTopics returns the replication factor, also wh
   CHECK(leaders.size() == 3);
 }
 
+TEST_CASE_METHOD(Contract, "a validation of CreateTopics returns the defaults, and creates nothing") {
+  CHECK(await(admin.describe_new_topic("imagined")).at("cleanup.policy") == "delete");
+  CHECK(error_of(admin.topic("imagined", Freshness::refreshed)) == Code::unknown_topic_or_partition);
+}
+
 TEST_CASE_METHOD(Contract, "CreatePartitions only adds") {
   create("growing", {}, {1, 2});
   CHECK(await(admin.create_partitions("growing", 3, nullptr)));

@@ -5,6 +5,7 @@
 
 #include "config/parse.hpp"
 #include "config/patterns.hpp"
+#include "proxy/app/commands/cli/commit_arguments.hpp"
 #include "proxy/app/commands/configuration.hpp"
 #include "proxy/app/commands/switch.hpp"
 #include "proxy/app/console/options/syntax.hpp"
@@ -46,27 +47,6 @@ std::size_t read_target(const Arguments& arguments, const config::Config& file) 
                                to_string(clusters.back()->bootstrap_servers.front())));
 }
 
-std::set<std::string> read_accepted(const Arguments& arguments) {
-  const auto known = codes_of(switching::acceptable_types());
-  std::set<std::string> codes;
-  const auto names_group = [](const std::string& code) {
-    return code.starts_with(switching::uncommitted_group_prefix) && code != switching::uncommitted_group_prefix;
-  };
-  for (const auto& value : arguments.values("--accept")) {
-    const auto items = config::split_list(value);
-    const auto unknown =
-        std::ranges::find_if(items, [&](const auto& one) { return !known.contains(one) && !names_group(one); });
-    if (unknown == items.end())
-      codes.insert_range(items);
-    else if (names_group(value))  // a group's id can have a comma
-      codes.insert(value);
-    else
-      throw UsageError(
-          fmt::format("--accept: '{}' is not one of {}, uncommitted:GROUP", *unknown, fmt::join(known, ", ")));
-  }
-  return codes;
-}
-
 int run_switch_command(const Arguments& arguments) {
   using namespace std::chrono_literals;
   SwitchCommand command;
@@ -87,7 +67,7 @@ int run_switch_command(const Arguments& arguments) {
   // Clients give up after a minute by default.
   arguments.read("--timeout", options.timeout,
                  [](std::string_view text) { return config::parse_duration(text, 1s, 1min); });
-  options.accepted = read_accepted(arguments);
+  options.accepted = read_accepted(arguments, switching::acceptable_types());
   for (const auto& value : arguments.values("--client-config"))
     for (auto& file : config::split_list(value)) command.client_files.push_back(std::move(file));
   read_switch_file(arguments, Peer::required, command);
@@ -146,8 +126,7 @@ Command switch_command() {
                   {"--timeout", "DURATION",
                    "Cancel if clients are held for longer after --settle, 1s to 1m (default: 30s)"},
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},
-                  {"--accept", "CODE,...",
-                   "Proceed despite the refusals with these codes; repeat it with uncommitted:GROUP for single groups"},
+                  {"--accept", "CODE:SUBJECT,...", "Proceed despite these refusals; CODE alone covers all subjects"},
                   {"--failover", "", "Switch without the active cluster"},
                   {"--accept-data-loss", "", "Confirm that --failover loses the records that were not copied"},
                   log_level_option(),

@@ -57,7 +57,7 @@ void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, 
 }
 
 Option accept_option() {
-  return {"--accept", "CODE,...", "Go on despite the findings with these codes"};
+  return {"--accept", "CODE:SUBJECT,...", "Go on despite these findings; CODE alone covers all subjects"};
 }
 
 void read_accepted_codes(const Arguments& arguments, config::Copy& copy, config::ParseCodes parse) {

@@ -18,8 +18,11 @@ std::string settings_text(const TopicChange& change) {
   std::vector<std::string> parts;
   for (const auto& [key, value] : change.settings) {
     const auto before = change.settings_before.find(key);
-    parts.push_back(before == change.settings_before.end() ? fmt::format("{}={}", key, value)
-                                                           : fmt::format("{}={} (now {})", key, value, before->second));
+    const bool is_known = before != change.settings_before.end();
+    if (is_known && change.kind != Kind::create)
+      parts.push_back(fmt::format("{}={} (now {})", key, value, before->second));
+    else if (!is_known || before->second != value)
+      parts.push_back(fmt::format("{}={}", key, value));
   }
   return fmt::to_string(fmt::join(parts, ", "));
 }
@@ -30,7 +33,7 @@ std::string change_text(const TopicChange& change) {
       if (change.partitions == 0) return "create topic " + change.topic;
       return fmt::format("create topic {} with {}{}{}", change.topic,
                          count_of(static_cast<std::size_t>(change.partitions), "partition"),
-                         change.settings.empty() ? "" : ", ", settings_text(change));
+                         settings_text(change).empty() ? "" : ", ", settings_text(change));
     case Kind::grow:
       return fmt::format("grow topic {} from {} to {} partitions, which moves other producers' keys", change.topic,
                          change.partitions_before, change.partitions);

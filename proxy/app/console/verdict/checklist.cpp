@@ -20,7 +20,8 @@ void Checklist::note(const std::string& topic, Outcome outcome, const std::strin
 
 void Checklist::note(const Finding& finding) {
   if (finding.severity == Severity::warning) return;
-  constexpr std::array<std::string_view, 4> blind_codes{"searching", "unchecked", "unmatched", "topic_unreadable"};
+  constexpr std::array<std::string_view, 5> blind_codes{"hidden_topics", "searching", "unchecked", "unmatched",
+                                                        "topic_unreadable"};
   const auto outcome = std::ranges::contains(blind_codes, finding.type->code) ? Outcome::not_checked : Outcome::bad;
   if (finding.subjects.empty()) note("", outcome, finding.text());
   for (const auto& subject : finding.subjects) {

@@ -181,7 +181,7 @@ struct MirrorStatus {
   std::set<std::string> deselected_topics;  // whose copies are neither excluded, released nor deleted
   std::set<std::string> inherited_groups;   // that have no offset at the source, which is a copy too
   std::set<std::string> accepted;           // the codes of findings
-  bool has_hidden_groups = false;           // see TopicRecord
+  std::vector<Finding> selection_problems;  // see Admission
   bool is_list_outdated = false;
   bool has_foreign_member = false;        // in the instances' group
   std::set<std::string> stuck_backfills;  // by the names of the copies

@@ -61,6 +61,7 @@ struct TopicSettings {
   std::vector<std::int64_t> history_ends = {};  // see TopicRecord
   bool is_source_compacted = false;
   bool is_destination_compacted = false;
+  bool has_share_group = false;             // at either cluster, so batches are not joined
   bool may_be_emptied = false;              // to catch up with the source's log start
   bool may_have_connector_offsets = false;  // of Kafka Connect, which must not arrive before the connectors' output
   std::int64_t delete_retention_ms = 0;     // of the source

@@ -71,6 +71,18 @@ Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request) {
   }
 }
 
+bool has_compaction_gaps(const LogSlice& slice) {
+  auto rest = slice.fetched.records;
+  auto next = slice.from;
+  for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
+    const auto header = codec::load<codec::RecordBatchHeader>(batch);
+    if (header.last_offset() < next) continue;
+    if (header.base_offset > next || header.record_count <= header.last_offset_delta) return true;
+    next = header.last_offset() + 1;
+  }
+  return next < slice.to;
+}
+
 Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset) {
   const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
   auto slice = co_await read_slice(view, request);

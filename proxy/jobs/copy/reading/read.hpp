@@ -51,6 +51,9 @@ struct LogSlice {
 // is_cleaned_tail().
 Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request);
 
+// Whether compaction has removed records from the slice.
+bool has_compaction_gaps(const LogSlice& slice);
+
 struct BatchFacts {
   codec::RecordBatchHeader header;
   bool is_padding;

@@ -67,7 +67,7 @@ struct TopicRecord {
     bool holds_offsets = false;
     bool starts_latest = false;
     bool skips_groups = false;       // `groups: []`. Releases up to 0.10 also had no `groups` by default
-    bool has_hidden_groups = false;  // it has the default `groups`, and may not describe all groups at the source
+    bool has_hidden_groups = false;  // its `groups` may not find all groups that they are meant for
     bool accepts_open_copy = false;
 
     // Takes the group and the source of `other`, and syncs what either does.
@@ -108,7 +108,7 @@ struct TopicRecord {
   bool is_end_unconfirmed = false;        // no mirror has compared the logs since a backfill
   bool is_released = false;               // promoted by `release`, so the source is still the live topic
   bool is_reversed = false;               // promoted, and `reverse` has made the former source its copy
-  bool existed_before = false;            // no mirror has created the topic, so it may have consumers that nobody sees
+  bool existed_before = false;            // no mirror has created the topic, so it gets no padding
   bool may_lack_tombstones = false;       // until `verify` passes
   std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed
   std::string held_retention = {};        // the real retention.ms of a source that its promotion has left at -1

@@ -7,6 +7,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/shell.hpp"
+#include "proxy/checks/acceptance.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 
 namespace proxy::following {
@@ -15,16 +16,6 @@ namespace {
 std::string groups_text(const GroupNames& groups, const char* singular, const char* plural) {
   return groups.size() == 1 ? fmt::format("group {} {}", log::printable(*groups.begin()), singular)
                             : fmt::format("groups {} {}", log::printable(list_of(groups)), plural);
-}
-
-// The pattern of --groups that matches only this name.
-std::string exact_pattern(const std::string& name) {
-  std::string pattern;
-  for (const char letter : name) {
-    if (std::string_view(R"(\^$.|?*+()[]{},)").contains(letter) || (pattern.empty() && letter == '-')) pattern += '\\';
-    pattern += letter;
-  }
-  return pattern;
 }
 
 // It names as many groups as the message does. The next report has the others. Without --merge, the command would also

@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/merge/following/facts.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // The requests of a round. They read only commits, offsets and metadata, and never a record.
 namespace proxy::following {

@@ -52,7 +52,7 @@ struct GroupPlan {
     findings.add(type, Severity::problem, {}, std::move(message), std::move(remedy));
   }
   Findings judged(const AcceptedCodes& accepted) const {
-    return with_overrides(findings, refused::acceptable, accepted);
+    return with_overrides(findings, refused::acceptable, accepted, group);
   }
   bool is_refused(const Request& request) const { return judged(request.accepted).has(Severity::problem); }
   std::int64_t reread() const {

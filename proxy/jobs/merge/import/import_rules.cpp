@@ -23,14 +23,16 @@ std::optional<std::int64_t> choose_offset(const inspect::SurveyedPartition& part
                 fmt::format("connectors differ about {}: {}", name, fmt::join(choices, ", ")),
                 "Choose the one that has run last with --connector");
   else if (offset < 0)
-    plan.refuse(refused::bad_offset, fmt::format("the stored value for {} is not like {{\"offset\":1910}}", name),
-                "Correct it, or leave the topic out with --exclude");
+    plan.refuse_topic(refused::bad_offset, partition.from.topic,
+                      fmt::format("the stored value for {} is not like {{\"offset\":1910}}", name),
+                      "Correct it, or leave the topic out with --exclude");
   else if (offset > partition.end)
-    plan.refuse(refused::bad_offset,
-                fmt::format("the copier is at offset {} of {}, which ends at {}. So the offsets are another cluster's, "
-                            "or the topic was recreated or truncated",
-                            offset, name, partition.end),
-                "Name the right copier, or leave the topic out with --exclude");
+    plan.refuse_topic(
+        refused::bad_offset, partition.from.topic,
+        fmt::format("the copier is at offset {} of {}, which ends at {}. So the offsets are another cluster's, "
+                    "or the topic was recreated or truncated",
+                    offset, name, partition.end),
+        "Name the right copier, or leave the topic out with --exclude");
   else
     return offset;
   return std::nullopt;
@@ -62,27 +64,29 @@ void plan_partition(const MergeRoute& route, const inspect::SurveyedPartition& p
                 fmt::format("{} cannot be merged from this source as it is. `mirrorpid status` says why",
                             partition.from.topic));
   if (choice.outdated)
-    plan.refuse(refused::recreated,
-                fmt::format("{} or its destination topic was recreated since the merge last ran", partition.from.topic),
-                "Unless the copier has copied the new topic, leave it out with --exclude");
+    plan.refuse_topic(
+        refused::recreated, partition.from.topic,
+        fmt::format("{} or its destination topic was recreated since the merge last ran", partition.from.topic),
+        "Unless the copier has copied the new topic, leave it out with --exclude");
   else if (facts.is_newer && partition.log_start < *result.copier_offset)
-    plan.refuse(
-        refused::recreated,
+    plan.refuse_topic(
+        refused::recreated, partition.from.topic,
         fmt::format("the copier has stored its offset of {} before that partition's oldest record was written",
                     to_string(partition.from)),
         "Unless its producers' clocks are ahead, the topic was recreated since, so leave it out with --exclude");
   if (!facts.has_copies && *result.copier_offset > 0)
-    plan.refuse(refused::no_copies,
-                fmt::format("the destination has never had a record in {}, so the copier has written {} elsewhere",
-                            partition.to.topic, partition.from.topic),
-                fmt::format("Correct {}, or leave the topic out with --exclude", route.clusters.setting("into")));
+    plan.refuse_topic(
+        refused::no_copies, partition.from.topic,
+        fmt::format("the destination has never had a record in {}, so the copier has written {} elsewhere",
+                    partition.to.topic, partition.from.topic),
+        fmt::format("Correct {}, or leave the topic out with --exclude", route.clusters.setting("into")));
   // The merge would report deleted offsets as its own loss, even if they were only a transaction's marker.
   result.position = std::max(*result.copier_offset, partition.log_start);
   result.deleted = *result.position - *result.copier_offset;
   // A copier's offset stays before the marker of the last transaction.
   if (result.deleted > 1)
-    plan.refuse(
-        refused::records_deleted,
+    plan.refuse_topic(
+        refused::records_deleted, partition.from.topic,
         fmt::format("the source has deleted the offsets {} to {} of {}, which the copier had not passed. Their "
                     "records are lost, unless they were aborted or the copier was killed after it had copied them",
                     *result.copier_offset, partition.log_start - 1, to_string(partition.from)));

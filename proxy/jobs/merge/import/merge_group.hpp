@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Commits to a merge's group by a command that is no member.
 namespace proxy::offset_import {

@@ -67,6 +67,9 @@ struct ImportPlan {
   void refuse(const FindingType& type, std::string message, std::string remedy = {}) {
     findings.add(type, Severity::problem, {}, std::move(message), std::move(remedy));
   }
+  void refuse_topic(const FindingType& type, const std::string& topic, std::string message, std::string remedy = {}) {
+    findings.add(type, Severity::problem, {topic}, std::move(message), std::move(remedy));
+  }
   Findings judged(const AcceptedCodes& accepted) const {
     return with_overrides(findings, refused::acceptable, accepted);
   }

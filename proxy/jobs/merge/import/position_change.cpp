@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include "proxy/jobs/merge/import/merge_group.hpp"
 #include "proxy/jobs/merge/inspect/verify/verify.hpp"
 
@@ -38,7 +39,45 @@ void plan_change(const inspect::SurveyedPartition& partition, const WantedPositi
   const bool is_unclean = partition.details() != nullptr && !partition.details()->is_clean && after != before;
   const auto written_to = is_unclean ? partition.end : next;
   plan.changes.push_back({partition.from, before, after, before ? std::max<std::int64_t>(written_to - resumed, 0) : 0,
-                          std::max<std::int64_t>(resumed - next, 0), partition.to.topic});
+                          std::max<std::int64_t>(resumed - next, 0), partition.to.topic, partition.choice.serial});
+}
+
+Async<> put_requests(MergeClusters& clusters, const PositionPlan& plan, std::optional<std::int64_t> until) {
+  std::vector<Async<>> writes;
+  writes.reserve(plan.changes.size());
+  for (const auto& change : plan.changes)
+    writes.push_back(clusters.positions.put_request(
+        {change.destination, clusters.source_id, change.partition}, until.transform([&](std::int64_t time) {
+          return PositionRequest{change.after, change.before.value_or(-1), change.serial, time};
+        })));
+  for (auto& write : writes) co_await write;
+}
+
+// Instances look for requests when they list the topics, which is at least every 30 s. Their clocks may differ.
+Async<> commit_through_instances(const group_move::NamedMerge& merge, const PositionPlan& plan) {
+  using namespace std::chrono_literals;
+  constexpr auto patience = 60s;
+  const auto clusters = co_await inspect::open_clusters(merge.config, merge.source, merge.destination);
+  auto& scheduler = clusters->scheduler;
+  co_await clusters->positions.refresh();
+  co_await put_requests(*clusters, plan, scheduler.timestamp() + 10min / 1ms);
+  std::set<std::string> waiting;
+  const kafka::Group group{plan.group};
+  for (const auto deadline = scheduler.now() + patience;; co_await scheduler.sleep(500ms)) {
+    const auto commits = co_await merge.source.group_offsets(group);
+    waiting.clear();
+    for (const auto& change : plan.changes)
+      if (const auto commit = find_commit(*commits, change.partition);
+          !commit || !commit->details || commit->details->serial <= change.serial)
+        waiting.insert(to_string(change.partition));
+    if (waiting.empty() || scheduler.now() > deadline) break;
+  }
+  co_await put_requests(*clusters, plan, std::nullopt);
+  if (!waiting.empty())
+    throw BlockedError(
+        fmt::format("no instance has set the position of {} within {} s. Check that all instances have this release "
+                    "and have loaded `paused`, or stop them. Then repeat the command",
+                    list_of(waiting), patience.count()));
 }
 
 }  // namespace
@@ -51,7 +90,13 @@ Async<PositionPlan> plan_positions(const group_move::NamedMerge& merge, std::vec
   const auto selection = select_topics(merge.config, "", merge.source.metadata(), {});
   co_await inspect::require_own_source_id(*clusters, selection);
   auto obstacle = co_await find_running_merge(*clusters);
-  if (obstacle) plan.refusals.add(std::move(*obstacle));
+  plan.is_running = obstacle && std::ranges::all_of(
+                                    wanted, [&](const WantedPosition& one) { return clusters->is_paused(one.topic); });
+  if (obstacle && !plan.is_running) {
+    if (merge.config.is_from_file())
+      obstacle->remedy += ". Or add the topics to `paused`, and let the instances reload the file";
+    plan.refusals.add(*obstacle);
+  }
 
   inspect::TopicList list;
   auto partitions = co_await survey(*clusters, selection, list, inspect::NewTopics::as_they_are);
@@ -70,7 +115,8 @@ Async<PositionPlan> plan_positions(const group_move::NamedMerge& merge, std::vec
         refuse(plan, to_string(partition.from), "it is named twice", "Give it one position");
       else
         plan_change(partition, one, plan);
-      if (partition.is_being_merged && !plan.refusals.has(refused::members))
+      if (plan.is_running && !partition.is_being_merged) plan.refusals.add(*obstacle);  // no instance owns it
+      if (!plan.is_running && partition.is_being_merged && !plan.refusals.has(refused::members))
         plan.refusals.add(refused::members, Severity::problem, {one.topic}, "a merge in another group copies it",
                           "Stop all its instances");
     }
@@ -90,6 +136,11 @@ Async<Findings> commit_positions(const group_move::NamedMerge& merge, std::vecto
                        "the merge's positions have changed during this command",
                        "Make sure that the merge has stopped, and repeat the command");
   if (!again.refusals.all().empty()) co_return again.refusals;
+  if (again.is_running) {
+    for (auto [now, planned] : std::views::zip(again.changes, plan.changes)) planned.serial = now.serial;
+    co_await commit_through_instances(merge, plan);
+    co_return Findings();
+  }
   kafka::GroupOffsets offsets;
   for (const auto& change : plan.changes) offsets[change.partition] = {change.after};
   co_await commit_from_outside(merge.source, plan.group, std::move(offsets));

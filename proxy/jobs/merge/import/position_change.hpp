@@ -2,7 +2,7 @@
 #include "proxy/jobs/merge/groups/sources.hpp"
 #include "proxy/jobs/merge/import/plan.hpp"
 
-// `position set`: an operator moves or confirms the positions of a stopped merge.
+// `position set`: an operator moves or confirms the positions of a stopped merge, or of its paused topics.
 namespace proxy::offset_import {
 
 struct WantedPosition {
@@ -21,12 +21,14 @@ struct PositionChange {
   // In offsets, which can be more than the records.
   std::int64_t repeated = 0, skipped = 0;
   std::string destination = {};  // the topic that gets those records
+  std::int64_t serial = 0;       // of `before`
 };
 
 struct PositionPlan {
   std::string group = {};
   std::vector<PositionChange> changes = {};
   Findings refusals = {};
+  bool is_running = false;  // so its instances have to make the commits
 };
 
 // Only reads. Throws std::runtime_error if a cluster cannot be used.

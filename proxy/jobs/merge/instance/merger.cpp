@@ -38,7 +38,13 @@ void Merger::assign(const std::vector<TopicPartition>& partitions) {
 void Merger::update_slots() {
   for (auto& [partition, slot] : slots_) {
     const auto settings = topics_.settings(partition);
-    if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
+    // A new merger finds its position anew, also if the present one has stopped.
+    const auto request =
+        clusters_.is_paused(partition.topic)
+            ? clusters_.positions.request({clusters_.destination_of(partition.topic), clusters_.source_id, partition})
+            : std::nullopt;
+    const bool is_requested = std::exchange(slot.request, request) != request && request;
+    if (slot.is_closed || (slot.merger && slot.merger->settings() == settings && !is_requested)) continue;
     retire(slot);
     if (settings)
       slot.merger = std::make_shared<PartitionMerger>(
@@ -286,7 +292,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
     if (one.position < 0 && !one.is_stuck && searches.contains(clusters_.destination_of(partition.topic))) continue;
     for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>()) {
       if (!listed.emplace(partition.topic, finding.type, finding.severity).second) continue;
-      if (finding.is(merge_found::not_merged)) {
+      if (refuses_topic(finding)) {
         ++status.refused_topics;
         problems[partition.topic] = {partition.topic, TopicProblem::State::refused, finding.message};
         for (auto& topic : status.topics)

@@ -28,7 +28,8 @@ class Merger final : public Instance, private CatchUp::Subject {
   struct Slot {
     std::shared_ptr<PartitionMerger> merger;  // null while its topic is not ready
     bool is_closed = false;
-    std::int64_t last_position = -1;  // as busy_topics() has seen it
+    std::optional<PositionRequest> request;  // the last one for which it got a new merger
+    std::int64_t last_position = -1;         // as busy_topics() has seen it
   };
 
   // What `--once` copies: the topics at the first moment at which each was ready or refused.

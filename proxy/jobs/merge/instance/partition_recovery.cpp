@@ -42,8 +42,9 @@ Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
     state_.progress.warn(
         "the group's commit is for another or a recreated topic, so the partition is copied from its start", 0);
   if (const auto stored = state_.clusters.positions.find(state_.route.key()); stored && !takeover.is_recreated)
-    for (const auto& dated : stored->findings)
+    for (auto dated : stored->findings)
       if (dated.until > 0 && !(takeover.is_reset && dated.finding.severity == Severity::problem)) {
+        dated.finding = with_acceptance(state_.route, dated.finding);
         // It fails a run with --once, whose log must say why.
         if (dated.finding.severity == Severity::problem) state_.findings.write_to_log(dated.finding);
         state_.findings.restore(dated);

@@ -121,14 +121,11 @@ void PartitionSender::note_slowness(LagCause& lag) {
 bool PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogView source) {
   const auto slice = reader.next();
   if (!slice) return false;
-  const auto* remedy = "Compare the keys of both topics, and write tombstones for those that the source lacks";
-  if (state_.link.settings->is_source_compacted && has_compaction_gaps(*slice) &&
-      state_.progress.met_compaction_gap(remedy))
-    state_.findings.add_logged({&merge_found::records_deleted,
-                                Severity::warning,
-                                {},
-                                "the source may have removed tombstones before they were merged",
-                                remedy});
+  if (state_.progress.is_too_late_for_tombstones() && has_compaction_gaps(*slice)) {
+    state_.progress.met_compaction_gap(tombstone_remedy);
+    state_.findings.add_logged(missed_tombstones(state_.route));
+    state_.is_announced = false;  // nothing shows it once the position has passed the gap, so it is stored first
+  }
   if (!state_.clusters.translator) schema_ids_.inspect(slice->fetched.records);
   const auto epoch = slice->last_batch.empty()
                          ? source.leader.epoch

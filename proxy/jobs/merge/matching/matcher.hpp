@@ -1,8 +1,8 @@
 #pragma once
 #include "proxy/jobs/copy/reading/read.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/hashed_records.hpp"
 #include "proxy/jobs/merge/model/labels.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Whether a stored batch is a copy of the source's. The search after a failure and the watch for late requests
 // decide that here. `verify` does not, so that it can find their mistakes.

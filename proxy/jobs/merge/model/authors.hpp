@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 namespace proxy {
 

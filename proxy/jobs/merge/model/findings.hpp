@@ -14,6 +14,7 @@ inline constexpr FindingType not_merged{"not_merged"};
 inline constexpr FindingType topics_differ{"topics_differ"};
 inline constexpr FindingType keeps_other_records{"topics_differ"};  // a problem, although the topic is merged
 inline constexpr FindingType shared_keys{"shared_keys"};
+inline constexpr FindingType foreign_keys{"shared_keys"};  // which no merge has written
 inline constexpr FindingType ends_compaction{"ends_compaction"};
 inline constexpr FindingType not_permitted{"not_permitted"};
 inline constexpr FindingType topic_left_out{"topic_left_out"};
@@ -43,6 +44,7 @@ inline constexpr FindingType source_truncated{"source_truncated"};
 inline constexpr FindingType destination_truncated{"destination_truncated"};
 inline constexpr FindingType position_reset{"position_reset"};
 inline constexpr FindingType records_deleted{"records_deleted"};
+inline constexpr FindingType missed_tombstones{"missed_tombstones"};
 inline constexpr FindingType run_damaged{"run_damaged"};
 inline constexpr FindingType small_batches{"small_batches"};
 inline constexpr FindingType source_id_changed{"source_id_changed"};
@@ -69,7 +71,7 @@ inline constexpr std::array of_partitions{
     &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
     &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled,
     &shared_region,         &not_permitted,        &position_not_kept, &schema_unknown,    &schema_refused,
-    &registry_changed};
+    &registry_changed,      &missed_tombstones};
 
 // Only of the commands.
 inline constexpr FindingType not_checked{"unchecked"};
@@ -79,6 +81,11 @@ inline constexpr FindingType doubts{"doubts"};
 }  // namespace proxy::merge_found
 
 namespace proxy {
+
+// Whether a partition's finding refuses its whole topic.
+inline bool refuses_topic(const Finding& finding) {
+  return finding.is(merge_found::not_merged) || finding.is(merge_found::foreign_keys);
+}
 
 // A partition waits until an operator has acted on the finding.
 class FindingError : public BlockedError {

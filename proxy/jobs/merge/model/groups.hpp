@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // What the groups say about a partition of a merge.
 namespace proxy {

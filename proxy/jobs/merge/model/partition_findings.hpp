@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/reading/progress.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/jobs/merge/model/verdict.hpp"
 
 namespace proxy {
@@ -71,8 +71,7 @@ class PartitionFindings {
 // A partition's finding as one of its topic.
 inline Finding of_topic(Finding finding, const TopicPartition& partition) {
   finding.subjects = {partition.topic};
-  if (finding.is(merge_found::searching) || finding.is(merge_found::not_merged))
-    return finding;  // about all partitions
+  if (finding.is(merge_found::searching) || refuses_topic(finding)) return finding;  // about all partitions
   finding.partition = partition.partition;
   // It has the text of an exception, whose first sentence is the cause.
   if (finding.is(merge_found::blocked) && finding.remedy.empty()) {

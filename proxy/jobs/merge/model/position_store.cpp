@@ -7,56 +7,17 @@
 
 #include "codec/crc32c.hpp"
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/copy/records/json_fields.hpp"
-#include "proxy/jobs/merge/model/commit.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
 #include "proxy/jobs/merge/model/positions_topic.hpp"
 
 namespace proxy {
 namespace {
 
-// Positions of version 1 only lack keys. The other records have no later version.
-constexpr std::int64_t first_version = 1, position_version = 2;
 constexpr std::string_view departure_suffix = ":moved";
 
 // No topic's name has a colon.
 std::string text_of(const PositionKey& key) {
   return fmt::format("{}:{}:{}:{}", key.destination, key.source_id, key.source.topic, key.source.partition);
-}
-
-template <typename Read>
-auto parse_value(const std::string& key, const std::string& text, const Read& read,
-                 std::int64_t newest_version = first_version) {
-  if (auto value = parse_object(text, read, newest_version)) return std::move(*value);
-  throw BlockedError(
-      fmt::format("the record {} of topic {} at the destination is not understood. If a newer release wrote it, "
-                  "upgrade; otherwise write a tombstone for it",
-                  key, positions_topic_name));
-}
-
-StoredPosition read_position(const boost::json::value& json) {
-  StoredPosition position{
-      {field<std::int64_t>(json, "position"), field(json, "metadata"), field<std::int32_t>(json, "leader_epoch")},
-      topic_id_field(json, "destination_topic_id"),
-      field(json, "group"),
-      field<std::vector<std::string>>(json, "patterns")};
-  for (const auto& finding : json.at("findings").as_array()) {
-    const auto severity =
-        field(finding, "severity") == name_of(Severity::warning) ? Severity::warning : Severity::problem;
-    for (const auto* type : merge_found::of_partitions)
-      if (field(finding, "code") == type->code)
-        position.findings.push_back({{type, severity, {}, field(finding, "message"), field(finding, "remedy")},
-                                     field<std::int64_t>(finding, "until")});
-  }
-  for (const auto& [key, value] : json.as_object()) {
-    if (key == "retention_bytes") position.retention_bytes = value.as_int64();
-    if (key == "backlog") position.backlog = {value.at("from").as_int64(), value.at("to").as_int64()};
-    if (key == "transaction") position.transaction = {value.at("offset").as_int64(), value.at("since").as_int64()};
-    if (key == "deleted_at") position.deleted_at = value.as_int64();
-    if (key == "unread_since") position.unread_since = value.as_int64();
-    if (key == "merge") position.merge = value.as_string();
-  }
-  return position;
 }
 
 // No position's key begins like this.
@@ -74,6 +35,11 @@ std::string group_prefix(const std::string& source_id) {
   return fmt::format("/groups/{}/", source_id);
 }
 
+// Without a colon, so that it does not pass for a position's.
+std::string request_key(const PositionKey& key) {
+  return fmt::format("/requests/{}/{}/{}/{}", key.destination, key.source_id, key.source.topic, key.source.partition);
+}
+
 Finding not_kept(const std::string& refusal) {
   return {&merge_found::position_not_kept,
           Severity::problem,
@@ -83,49 +49,7 @@ Finding not_kept(const std::string& refusal) {
                       refusal)};
 }
 
-std::string text_of(const SourceClaim& claim) {
-  const auto& cluster = claim.cluster;
-  return boost::json::serialize(boost::json::object{{"version", first_version},
-                                                    {"cluster_id", cluster.cluster_id},
-                                                    {"offsets_topic_id", cluster.offsets_topic_id},
-                                                    {"topic_ids", boost::json::value_from(cluster.topic_ids)},
-                                                    {"brokers", boost::json::value_from(cluster.brokers)},
-                                                    {"group", claim.group}});
-}
-
 }  // namespace
-
-mapping::TopicId StoredPosition::source_topic_id() const {
-  return topic_pair_id(parse_commit(commit).pair.value_or(destination_id), destination_id);
-}
-
-std::string serialize(const StoredPosition& position) {
-  boost::json::object json{{"version", position_version},
-                           {"position", position.commit.offset},
-                           {"leader_epoch", position.commit.leader_epoch},
-                           {"metadata", position.commit.metadata},
-                           {"destination_topic_id", position.destination_id.text()},
-                           {"group", position.group},
-                           {"patterns", boost::json::value_from(position.patterns)}};
-  auto& findings = json["findings"].emplace_array();
-  for (const auto& [finding, until] : position.findings)
-    findings.push_back({{"code", finding.type->code},
-                        {"severity", name_of(finding.severity)},
-                        {"message", finding.message},
-                        {"remedy", finding.remedy},
-                        {"until", until}});
-  if (position.retention_bytes) json["retention_bytes"] = *position.retention_bytes;
-  if (const auto& backlog = position.backlog) json["backlog"] = {{"from", backlog->from}, {"to", backlog->to}};
-  if (const auto& open = position.transaction) json["transaction"] = {{"offset", open->offset}, {"since", open->since}};
-  if (position.deleted_at) json["deleted_at"] = *position.deleted_at;
-  if (position.unread_since) json["unread_since"] = *position.unread_since;
-  if (!position.merge.empty()) json["merge"] = position.merge;
-  return boost::json::serialize(json);
-}
-
-StoredPosition parse_position(const std::string& key, const std::string& text) {
-  return parse_value(key, text, read_position, position_version);
-}
 
 PositionStore::PositionStore(kafka::Client& client, std::shared_ptr<SharedTable> table)
     : scheduler_(client.scheduler()),
@@ -141,13 +65,14 @@ std::optional<StoredPosition> PositionStore::find(const PositionKey& key) const 
 std::optional<Departure> PositionStore::departure(const PositionKey& key) const {
   const auto* found = table_->find(text_of(key) + std::string(departure_suffix));
   if (found == nullptr) return std::nullopt;
-  return parse_value(found->first, found->second, [](const boost::json::value& json) {
-    Departure departure{field(json, "cluster_id"), topic_id_field(json, "topic_id"), json.at("serial").as_int64(),
-                        optional_field<std::int64_t>(json, "generation")};
-    if (const auto* copy = json.as_object().if_contains("copy"))
-      departure.copy = {field(*copy, "source_id"), field(*copy, "topic"), topic_id_field(*copy, "topic_id")};
-    return departure;
-  });
+  return parse_departure(found->first, found->second);
+}
+
+std::optional<PositionRequest> PositionStore::request(const PositionKey& key) const {
+  const auto* found = table_->find(request_key(key));
+  if (found == nullptr) return std::nullopt;
+  const auto request = parse_position_request(found->first, found->second);
+  return scheduler_.timestamp() < request.until ? std::optional(request) : std::nullopt;
 }
 
 template <typename Predicate>
@@ -164,7 +89,7 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
   for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
     const auto& [text, value] = *std::exchange(at, table_->after(*at, prefix));
     if (text.ends_with(departure_suffix)) continue;
-    auto position = parse_object(value, read_position, position_version);
+    auto position = parse_known_position(value);
     if (!position || position->destination_id != id) continue;
     const auto source = text.substr(prefix.size(), text.rfind(':') - prefix.size());
     const auto colon = source.rfind(':');
@@ -195,7 +120,7 @@ PositionStore::Positions PositionStore::of_partition(const std::string& destinat
     const PositionKey key{destination, source_id, source};
     const auto* found = table_->find(text_of(key));
     if (found == nullptr) continue;
-    auto position = parse_object(found->second, read_position, position_version);
+    auto position = parse_known_position(found->second);
     if (position && position->source_topic_id() == id) positions.emplace(key, std::move(*position));
   }
   return positions;
@@ -243,23 +168,14 @@ std::vector<std::string> PositionStore::claim_keys(const std::string& prefix) co
 std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) const {
   const auto keys = claim_keys(claim_prefix(source_id));
   if (keys.empty()) return std::nullopt;
-  return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
-    using Strings = std::set<std::string>;
-    return SourceClaim{{.cluster_id = field(json, "cluster_id"),
-                        .offsets_topic_id = field(json, "offsets_topic_id"),
-                        .topic_ids = field<Strings>(json, "topic_ids"),
-                        .brokers = field<Strings>(json, "brokers")},
-                       field(json, "group")};
-  });
+  return parse_source_claim(keys.front(), table_->find(keys.front())->second);
 }
 
 std::optional<TopicClaim> PositionStore::topic_claim(const std::string& destination, const mapping::TopicId& id,
                                                      Exclusive what) const {
   const auto keys = claim_keys(claim_prefix(destination, id, what));
   if (keys.empty()) return std::nullopt;
-  return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
-    return TopicClaim{field(json, "source_id"), field(json, "topic")};
-  });
+  return parse_topic_claim(keys.front(), table_->find(keys.front())->second);
 }
 
 // Each attempt has its own key, because writing a key again would move it behind a rival's.
@@ -270,7 +186,7 @@ Async<> PositionStore::write_claim(const std::string& prefix, std::string value)
 }
 
 Async<> PositionStore::add_claim(const std::string& source_id, const SourceClaim& claim) {
-  return write_claim(claim_prefix(source_id), text_of(claim));
+  return write_claim(claim_prefix(source_id), serialize(claim));
 }
 
 Async<TopicClaim> PositionStore::claim_topic(std::string destination, mapping::TopicId id, Exclusive what,
@@ -278,8 +194,7 @@ Async<TopicClaim> PositionStore::claim_topic(std::string destination, mapping::T
   const auto prefix = claim_prefix(destination, id, what);
   const auto turn = co_await claiming_.try_emplace(prefix, scheduler_, 1).first->second.acquire(1);
   if (!topic_claim(destination, id, what)) {
-    const auto value = boost::json::serialize(
-        boost::json::object{{"version", first_version}, {"source_id", claim.source_id}, {"topic", claim.topic}});
+    const auto value = serialize(claim);
     co_await write_claim(prefix, value);
     co_await refresh();
   }
@@ -292,20 +207,18 @@ std::map<std::string, std::string> PositionStore::groups_of(const std::string& s
   std::map<std::string, std::string> groups;
   const auto prefix = group_prefix(source_id);
   for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix))
-    groups[at->first.substr(prefix.size())] =
-        parse_value(at->first, at->second, [](const boost::json::value& json) { return field(json, "into"); });
+    groups[at->first.substr(prefix.size())] = parse_group(at->first, at->second);
   return groups;
 }
 
 Async<> PositionStore::put_group(const std::string& source_id, const std::string& group, const std::string& into) {
-  return write_if_changed(group_prefix(source_id) + group,
-                          boost::json::serialize(boost::json::object{{"version", first_version}, {"into", into}}));
+  return write_if_changed(group_prefix(source_id) + group, serialize_group(into));
 }
 
 Async<> PositionStore::renew_claim(std::string source_id, SourceClaim claim) {
   const auto keys = claim_keys(claim_prefix(source_id));
   for (auto index = keys.size(); index-- > 0;) {
-    const auto value = index == 0 ? text_of(claim) : "";
+    const auto value = index == 0 ? serialize(claim) : "";
     co_await write(keys[index], value);
   }
 }
@@ -331,14 +244,11 @@ Async<> PositionStore::put(const PositionKey& key, std::string value) {
 }
 
 Async<> PositionStore::put(const PositionKey& key, const Departure& departure) {
-  boost::json::object json{{"version", first_version},
-                           {"cluster_id", departure.cluster_id},
-                           {"topic_id", departure.topic_id.text()},
-                           {"serial", departure.serial},
-                           {"generation", departure.generation}};
-  if (const auto& copy = departure.copy)
-    json["copy"] = {{"source_id", copy->source_id}, {"topic", copy->topic}, {"topic_id", copy->id.text()}};
-  return write(text_of(key) + std::string(departure_suffix), boost::json::serialize(json));
+  return write(text_of(key) + std::string(departure_suffix), serialize(departure));
+}
+
+Async<> PositionStore::put_request(const PositionKey& key, const std::optional<PositionRequest>& request) {
+  return write(request_key(key), request ? serialize(*request) : "");
 }
 
 Async<> PositionStore::put(const CopyStep& last, const CopySteps& steps) {

@@ -1,8 +1,8 @@
 #pragma once
 #include <string>
 
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/jobs/merge/schemas/id_watch.hpp"
 
 namespace proxy {

@@ -170,6 +170,22 @@ std::optional<Finding> withheld_records(const MergeRoute& route, std::uint64_t c
                              route.clusters.setting("chained"))};
 }
 
+Finding missed_tombstones(const MergeRoute& route) {
+  const auto& type = merge_found::missed_tombstones;
+  const Finding problem{
+      &type,
+      Severity::problem,
+      {},
+      "the source may have removed tombstones before they were merged, so deleted keys may live on at the destination",
+      fmt::format("{}. If deleted keys may stay, add {}. {}", tombstone_remedy, route.accepting(type),
+                  how_to_accept_loss(route))};
+  return route.accepts(type) ? as_accepted(problem) : problem;
+}
+
+Finding with_acceptance(const MergeRoute& route, const Finding& stored) {
+  return stored.is(merge_found::missed_tombstones) && route.accepts(*stored.type) ? as_accepted(stored) : stored;
+}
+
 Finding source_truncation(std::int64_t offsets) {
   return {&merge_found::source_truncated,
           Severity::warning,

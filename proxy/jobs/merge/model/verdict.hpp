@@ -1,8 +1,8 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
 #include "proxy/jobs/merge/model/commit.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // The findings that a running merge and the commands both derive, so that `--once`, `status`, the metrics and the
 // page agree. A merge is in order if none of its findings is a problem.
@@ -28,7 +28,8 @@ inline bool fails_once(const Finding& finding) {
 // Such a problem is about the past, and stops nothing.
 inline bool is_loss(const Finding& finding) {
   return finding.severity == Severity::problem &&
-         (finding.is(merge_found::records_deleted) || finding.is(merge_found::destination_truncated));
+         (finding.is(merge_found::records_deleted) || finding.is(merge_found::destination_truncated) ||
+          finding.is(merge_found::missed_tombstones));
 }
 
 // Whether such a problem keeps records from being merged.
@@ -64,6 +65,12 @@ std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTrans
 // See Passage::withheld.
 std::optional<Finding> withheld_records(const MergeRoute& route, std::uint64_t count);
 
+inline constexpr const char* tombstone_remedy =
+    "Compare the keys of both topics, and write tombstones for those that the source lacks";
+// For a gap that compaction has left in records which have waited for longer than delete.retention.ms.
+Finding missed_tombstones(const MergeRoute& route);
+// A stored finding, which the operator may have accepted since.
+Finding with_acceptance(const MergeRoute& route, const Finding& stored);
 Finding source_truncation(std::int64_t offsets);
 // For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark.
 Finding unrepaired_truncation(const MergeRoute& route);

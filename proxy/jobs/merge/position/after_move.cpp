@@ -150,14 +150,14 @@ bool has_other_writers(const MergeRoute& route, const Position& position, const 
 }
 
 void require_accepted_inference(const MergeRoute& route, std::int64_t from, const Takeover& takeover) {
-  if (route.clusters.accepts(merge_found::position_inferred)) return;
+  if (route.accepts(merge_found::position_inferred)) return;
   throw FindingError(
       merge_found::position_inferred,
       fmt::format("a topic has moved before the merge had stopped cleanly. {} records from offset {} on equal records "
                   "of {} at the destination, but those can be another writer's",
                   takeover.recognized, from, to_string(route.to)),
       fmt::format("If other writers have no equal records, add {}. Otherwise stop the merge and let it repeat them: {}",
-                  route.clusters.accepting(merge_found::position_inferred), route.reset_command(std::to_string(from))));
+                  route.accepting(merge_found::position_inferred), route.reset_command(std::to_string(from))));
 }
 
 }  // namespace

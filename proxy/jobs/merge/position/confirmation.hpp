@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/merge/model/commit.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // A position at the destination can be another log's: a cloned disk has the same cluster id and topic ids, and before
 // Kafka 2.8 a recreated topic looks like the old one.

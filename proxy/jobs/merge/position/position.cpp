@@ -217,6 +217,14 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
     facts.former_serial = Position{commit}.serial();
   }
   auto choice = choose_position(facts);
+  // Only a paused merge obeys it, because another one may have sent records since its commit.
+  if (const auto request = clusters.positions.request(route.key());
+      request && clusters.is_paused(route.from.topic) && choice.serial == request->serial &&
+      (choice.position ? choice.position->commit.position : -1) == request->from) {
+    if (facts.own && facts.own->pair) facts.stored.insert(facts.stored.begin(), *facts.own);
+    facts.own = MergeCommit{request->position};
+    choice = choose_position(facts);
+  }
   choice.contradicted = contradicted;
   // The contradicted position has superseded the former source's, so a clone must not fall back on that one.
   if (contradicted && choice.position && choice.position->source && choice.position->serial() < facts.last_serial)

@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Where a partition continues. Its position can be in the source's groups and at the destination, and under the ids of
 // the topics that either side has moved from.

@@ -4,7 +4,7 @@
 
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/merge/matching/matcher.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 namespace proxy {
 

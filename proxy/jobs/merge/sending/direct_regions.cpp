@@ -22,7 +22,7 @@ Async<> DirectRegions::refresh() {
 
 Async<> DirectRegions::require_distinct(mapping::ProducerId id, Scheduler::Time fetched_at) {
   auto& clusters = route_.clusters;
-  if (clusters.accepts(merge_found::shared_region)) co_return;
+  if (route_.accepts(merge_found::shared_region)) co_return;
   if (clusters.scheduler.now() >= next_read_) co_await refresh();
   const auto region = mapping::layout::region_of(id);
   const auto direct = source_ids_.find(region);
@@ -36,7 +36,7 @@ Async<> DirectRegions::require_distinct(mapping::ProducerId id, Scheduler::Time 
                   region.value, direct->second),
       fmt::format("Merge into another topic with {}, or give {} another `region` and source ID. If their batches can "
                   "never be equal, add {}",
-                  clusters.setting("into"), direct->second, clusters.accepting(merge_found::shared_region)));
+                  clusters.setting("into"), direct->second, route_.accepting(merge_found::shared_region)));
 }
 
 }  // namespace proxy

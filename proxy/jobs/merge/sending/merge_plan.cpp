@@ -306,16 +306,4 @@ bool MergePlan::open_joinable_batch() {
   return true;
 }
 
-bool has_compaction_gaps(const LogSlice& slice) {
-  auto rest = slice.fetched.records;
-  auto next = slice.from;
-  for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
-    const auto header = codec::load<codec::RecordBatchHeader>(batch);
-    if (header.last_offset() < next) continue;
-    if (header.base_offset > next || header.record_count <= header.last_offset_delta) return true;
-    next = header.last_offset() + 1;
-  }
-  return next < slice.to;
-}
-
 }  // namespace proxy

@@ -96,7 +96,4 @@ class MergePlan {
   std::int64_t translated_from_ = 0;
 };
 
-// Whether compaction has removed records from the slice.
-bool has_compaction_gaps(const LogSlice& slice);
-
 }  // namespace proxy

@@ -26,7 +26,7 @@ BatchForm OutgoingBatches::next_form(const RunPace& pace) {
   };
   auto form = batch_form(route_, {route_.settings.translated, find_id});
   form.size_max = std::min(form.size_max, batch_size_max_);
-  form.isolated_until = isolated_until_;
+  form.isolated_until = route_.settings.has_share_group ? INT64_MAX : isolated_until_;
   // The requests of several partitions are in flight together.
   form.request_time = pace.request_time() / std::max(route_.clusters.senders.use_count() - 1, 1L);
   constexpr std::size_t content_size_max = 8 << 20;  // which each consumer has to decompress

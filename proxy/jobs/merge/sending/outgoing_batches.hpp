@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/jobs/merge/sending/merge_plan.hpp"
 #include "proxy/jobs/merge/sending/return_filter.hpp"
 #include "proxy/jobs/merge/sending/run_pace.hpp"

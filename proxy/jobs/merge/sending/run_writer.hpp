@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/copy/reading/write.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/jobs/merge/sending/run_pace.hpp"
 
 namespace proxy {

@@ -41,6 +41,15 @@ bool is_same_topic(const MergeClusters& clusters, const SourceTopic& topic, cons
           (id == topic.id && !is_from_other_brokers(details.broker, clusters.source.metadata())));
 }
 
+// Empty if the cluster does not tell, for example because its policy refuses a topic without settings.
+Async<kafka::Configs> defaults_for(kafka::Client& cluster, std::string topic) {
+  try {
+    co_return co_await cluster.describe_new_topic(topic);
+  } catch (const kafka::Error&) {
+    co_return kafka::Configs();
+  }
+}
+
 }  // namespace
 
 std::int64_t needed_retention_bytes(const MergeClusters& clusters, const DestinationTopic& destination,
@@ -138,10 +147,12 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
     if (has_history_settings({settings})) suspended = history_settings();
     std::erase_if(settings, [&](const auto& one) { return suspended.contains(one.first); });
     if (!suspended.empty()) settings.merge(after_history(model.config).values);
+    const auto defaults = co_await defaults_for(client, destination);
     plan_->push_back({.kind = TopicChange::Kind::create,
                       .topic = destination,
                       .partitions = shape.partitions(),
-                      .settings = settings});
+                      .settings = settings,
+                      .settings_before = defaults});
     if (!suspended.empty())
       plan_->push_back({.kind = TopicChange::Kind::suspend, .topic = destination, .settings = suspended});
   }

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/merge/topics/admission.hpp"
+#include "proxy/jobs/merge/topics/destination_rules.hpp"
 #include "proxy/jobs/merge/topics/history.hpp"
 #include "proxy/jobs/merge/topics/topic_change.hpp"
 #include "proxy/jobs/merge/topics/topic_findings.hpp"

@@ -34,6 +34,19 @@ bool erases_later(const kafka::TopicConfig& topic, const kafka::TopicConfig& sou
          (is_compacted(topic) ? number_of(topic, erasure_key, 0) : INT64_MAX);
 }
 
+// The topic without the retention that its owner has chosen. A compacted source needs all of its keys, however old.
+kafka::TopicConfig without_owners_retention(kafka::TopicConfig topic, const kafka::TopicConfig& source) {
+  if (is_created_by_merge(topic) || !has_delete_policy(source)) return topic;
+  for (const auto* key : {"retention.ms", "retention.bytes"})
+    if (topic.overrides.contains(key)) topic.values[key] = "-1";
+  return topic;
+}
+
+std::string earlier_removal(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  return fmt::format("removes records that the source keeps: it has {}, and needs {}", retention_text(topic),
+                     retention_text(source));
+}
+
 }  // namespace
 
 bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other) {
@@ -121,9 +134,8 @@ kafka::ConfigChanges after_history(const kafka::TopicConfig& source) {
 
 std::vector<std::string> content_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   std::vector<std::string> differences;
-  if (!source.values.empty() && !keeps_as_much(topic, source))
-    differences.push_back(fmt::format("removes records that the source keeps: it has {}, and needs {}",
-                                      retention_text(topic), retention_text(source)));
+  if (!source.values.empty() && !keeps_as_much(without_owners_retention(topic, source), source))
+    differences.push_back(earlier_removal(topic, source));
   if (erases_later(topic, source))
     differences.push_back(fmt::format(
         "keeps values that the source has erased: it has cleanup.policy={0} {1}={2}, and needs compaction with {1}={3}",
@@ -140,6 +152,9 @@ std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, co
         "keeps records for longer than this source, because a merge lowers no retention: it has retention.ms={}, and "
         "the source {}",
         own, needed));
+  if (!source.values.empty() && !keeps_as_much(topic, source) &&
+      keeps_as_much(without_owners_retention(topic, source), source))
+    differences.push_back(earlier_removal(topic, source));
   if (is_stamped(topic)) differences.emplace_back("has LogAppendTime, which replaces the records' timestamps");
   if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
     differences.emplace_back("has its own compression.type, so its brokers compress batches again");

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/kafka/client/types.hpp"
 
 // The settings of a topic that a merge writes to.

@@ -42,13 +42,13 @@ Async<Setback> setback_of(Async<> step) {
 
 Finding other_content(const MergeClusters& clusters, const std::string& topic, const std::string& difference) {
   const auto& type = merge_found::keeps_other_records;
-  const Finding problem{
-      &type,
-      Severity::problem,
-      {topic},
-      fmt::format("topic {} at the destination {}", clusters.destination_of(topic), difference),
-      fmt::format("Change that setting there, or add {} if you want the difference", clusters.accepting(type))};
-  return clusters.accepts(type) ? as_accepted(problem) : problem;
+  const Finding problem{&type,
+                        Severity::problem,
+                        {topic},
+                        fmt::format("topic {} at the destination {}", clusters.destination_of(topic), difference),
+                        fmt::format("Change that setting there, or add {} if you want the difference",
+                                    clusters.accepting(type, {topic}))};
+  return clusters.accepts(type, topic) ? as_accepted(problem) : problem;
 }
 
 }  // namespace
@@ -99,7 +99,10 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
   co_await unlisted_.list_source();
   auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
   co_await list_destination(selection);
+  auto judging = clusters_.admission.judge_selection(clusters_.group_choice(), selection);
   co_await judge_merge(selection);
+  co_await judging;
+  found_.publish(selection_findings_, clusters_.admission.selection_problems());
   co_await unlisted_.review(selection);
   const auto note = [this](const std::string& text) {
     if (mode_ == AdminMode::apply) log::warn(text);
@@ -274,8 +277,32 @@ Async<std::vector<SourceTopic>> MergedTopics::without_conflicts(std::vector<Sour
   co_return rest;
 }
 
+// It comes before the destination topic is created or altered.
+Async<std::vector<SourceTopic>> MergedTopics::admitted(std::vector<SourceTopic> sources, std::string destination) {
+  auto& admission = clusters_.admission;
+  const auto is_new = [this](const SourceTopic& one) {
+    const auto& topic = topics_.at(one.name);
+    const auto first = first_listed_.find(one.name);
+    // The facts are newer than the first listing. A refused topic can wait until they are read again.
+    const bool is_covered = topic.settings ? topic.settings->source_id == one.id
+                                           : first != first_listed_.end() && first->second.id == one.id;
+    return !is_covered && topic.refusal.empty();
+  };
+  co_await admission.refresh(std::ranges::any_of(sources, is_new) ? kafka::Freshness::refreshed
+                                                                  : kafka::Freshness::cached);
+  if (mode_ == AdminMode::apply) admission.announce_external_authorizers();
+  std::erase_if(sources, [&](const SourceTopic& source) {
+    const auto problem = admission.judge(source.name, destination);
+    if (problem) stop(source.name, *problem);
+    return problem.has_value();
+  });
+  co_return sources;
+}
+
 Async<> MergedTopics::prepare(const std::string& name, std::vector<SourceTopic> sources) {
   require_valid_destination(clusters_, name, topics_.contains(name));
+  sources = co_await admitted(sources, name);
+  if (sources.empty()) co_return;
   if (std::ranges::none_of(sources,
                            [this](const SourceTopic& one) { return topics_.at(one.name).settings != nullptr; })) {
     const auto denial = co_await judge_read_access(clusters_, name);
@@ -340,6 +367,7 @@ Async<> MergedTopics::prepare(const std::string& name, std::vector<SourceTopic> 
                                                     keeps_as_much(*destination.config, needs))))
       found_.add(missing_tiering(clusters_, source));
     topic.settings->shortage = shortage;
+    topic.settings->has_share_group = clusters_.admission.has_share_group(source.name, name);
     read_configs(*topic.settings, source.config, destination.config);
     topic.partitions = source.partitions;
     topic.refusal.clear();
@@ -390,6 +418,7 @@ void MergedTopics::stop(const std::string& topic, Finding problem) {
 
 std::vector<Finding> MergedTopics::findings() const {
   auto all = findings_;
+  all.append_range(selection_findings_);
   // One finding lists all topics that are left out as other merges' copies, because a healthy two-way merge has many.
   auto left_out = returning_topics(clusters_, {});
   for (const auto& [name, topic] : topics_) {

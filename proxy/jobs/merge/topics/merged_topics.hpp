@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "proxy/jobs/merge/topics/destination_admin.hpp"
 #include "proxy/jobs/merge/topics/renaming.hpp"
 #include "proxy/jobs/merge/topics/unlisted_topics.hpp"
@@ -60,6 +60,7 @@ class MergedTopics {
   Async<> add_source(SelectedTopic selected, std::vector<SourceTopic>& sources);
   Async<std::optional<Finding>> store_identity(const Selection& selection);
   Async<> prepare(const std::string& name, std::vector<SourceTopic> sources);
+  Async<std::vector<SourceTopic>> admitted(std::vector<SourceTopic> sources, std::string destination);
   Async<std::vector<SourceTopic>> without_conflicts(std::vector<SourceTopic> sources,
                                                     const DestinationTopic& destination);
   Async<> admit(const SourceTopic& source, const DestinationTopic& destination);
@@ -76,7 +77,8 @@ class MergedTopics {
   std::optional<Selection> selection_;
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
-  std::vector<Finding> findings_;  // of the merge as a whole
+  std::vector<Finding> findings_;            // of the merge as a whole
+  std::vector<Finding> selection_findings_;  // of its patterns. Unlike those, they stop no topic
   // Set once the source's id is no problem. It is not judged again, so that a merge that runs is never stopped for it.
   std::optional<std::vector<Finding>> claim_findings_;
   std::string problem_;

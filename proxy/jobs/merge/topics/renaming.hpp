@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // With `{topic}` in `into`, merges in a circle would give each other's topics ever longer names: eu.orders,
 // us.eu.orders, and so on. No record would follow, but the topics would be created. So a pattern leaves those out.

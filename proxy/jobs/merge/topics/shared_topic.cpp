@@ -64,10 +64,10 @@ Async<std::optional<TopicClaim>> find_rival(const MergeRoute& route, Exclusive w
 }  // namespace
 
 Async<std::optional<Finding>> claim_exclusive(const MergeRoute& route, Exclusive what, kafka::AdminMode mode) {
-  if (route.clusters.accepts(finding_type_of(what))) co_return std::nullopt;
+  if (route.accepts(finding_type_of(what))) co_return std::nullopt;
   const auto rival = co_await find_rival(route, what, mode);
   if (!rival) co_return std::nullopt;
-  co_return shared_topic(route.clusters, what, route.to.topic,
+  co_return shared_topic(route.clusters, what, route.from.topic,
                          fmt::format("topic {} of the source {}", rival->topic, rival->source_id));
 }
 
@@ -79,8 +79,9 @@ std::string own_topic_remedy(const MergeClusters& clusters) {
       clusters.config.is_from_file() ? fmt::format("`into: \"{}\"`", name) : fmt::format("--into '{}'", name));
 }
 
-Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::string& destination,
+Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::string& topic,
                      const std::string& other) {
+  const auto destination = clusters.destination_of(topic);
   const auto& type = finding_type_of(what);
   if (what == Exclusive::keys)
     return {&type,
@@ -90,16 +91,16 @@ Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::s
                         "other's records",
                         destination, other),
             fmt::format("{}. If their keys differ or are meant to do that, add {}", own_topic_remedy(clusters),
-                        clusters.accepting(type))};
+                        clusters.accepting(type, {topic}))};
   return {&type,
           Severity::problem,
           {},
-          fmt::format("its values begin like schema ids, which are not translated, and topic {} at the destination "
-                      "also has {}. With the ids of two registries there, consumers would use wrong schemas",
+          fmt::format("its records have schema ids, which are not translated, and topic {} at the destination also has "
+                      "{}. With the ids of two registries there, consumers would use wrong schemas",
                       destination, other),
-          fmt::format("Set {}. If the topic's consumers use this source's registry, or these are no ids but, for "
-                      "example, Java's longs, add {}",
-                      registry_settings(clusters), clusters.accepting(type))};
+          fmt::format("For ids of four bytes before the data, set {}. {}. If the sources share one registry, or these "
+                      "are no ids, add {}",
+                      registry_settings(clusters), own_topic_remedy(clusters), clusters.accepting(type, {topic}))};
 }
 
 }  // namespace proxy

@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/jobs/merge/model/context.hpp"
 #include "proxy/jobs/merge/model/findings.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Two sources cannot share a topic's keys if it is compacted, or its schema ids if each has its own registry. The first
 // source claims those at the destination, and the others wait.
@@ -10,9 +10,8 @@ namespace proxy {
 // positions as last read. With `validate_only`, nothing is claimed.
 Async<std::optional<Finding>> claim_exclusive(const MergeRoute& route, Exclusive what, kafka::AdminMode mode);
 
-// That problem, without its subject. `other` names the source that is there already.
-Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::string& destination,
-                     const std::string& other);
+// That problem of a source topic, without its subject. `other` names the source that is there already.
+Finding shared_topic(const MergeClusters& clusters, Exclusive what, const std::string& topic, const std::string& other);
 
 std::string own_topic_remedy(const MergeClusters& clusters);
 

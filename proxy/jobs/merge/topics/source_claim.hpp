@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Two clusters that are merged under one source id would get the same mapped producer IDs and positions.
 namespace proxy {

@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // Schema registries and Kafka Connect keep their state in topics that have the same name in every cluster. A site's
 // records would replace the state of the destination's own tool, even if that tool is installed only later.

@@ -11,7 +11,7 @@ struct TopicChange {
   Kind kind;
   std::string topic;
   std::int32_t partitions = 0, partitions_before = 0;
-  kafka::Configs settings = {}, settings_before = {};
+  kafka::Configs settings = {}, settings_before = {};  // a new topic would have the latter without the former
 
   // Kafka removes no partition, and a lower max.compaction.lag.ms erases values.
   bool is_irreversible() const {

@@ -18,8 +18,8 @@ void TopicFindings::publish(std::vector<Finding>& standing, std::vector<Finding>
     const auto topic = list_of(finding.subjects);
     if (finding.is(merge_found::not_merged))
       log::error(fmt::format("topic {} cannot be merged: {}", topic, finding.message), {{"code", finding.type->code}});
-    else if (topic.empty())
-      log::warn(finding.explanation(), {{"code", finding.type->code}});
+    else if (topic.empty() || finding.type->subject == SubjectKind::pattern)
+      log::warn(finding.text(), {{"code", finding.type->code}});
     else
       log::warn(finding.explanation(), {{"source_topic", topic}, {"code", finding.type->code}});
   }

@@ -54,7 +54,10 @@ Async<> AccessSync::sync_now() {
   }
 }
 
-Async<> AccessSync::sync_new_copy(mapping::TopicId copy) {
+Async<bool> AccessSync::sync_new_copy(SelectedTopic topic) {
+  if (synced_copies_.contains(topic.destination_id)) co_return false;
+  const bool is_empty = co_await clusters_.is_copy_empty(topic);
+  if (!is_empty) co_return false;
   std::string refusal;
   try {
     co_await sync_for_new_copies_();
@@ -64,7 +67,7 @@ Async<> AccessSync::sync_new_copy(mapping::TopicId copy) {
     if (error.is_retriable()) throw;
     refusal = error.what();
   }
-  if (has_synced(copy)) co_return;
+  if (synced_copies_.contains(topic.destination_id)) co_return true;
   if (refusal.empty()) throw RetriableError("its ACLs are not synced yet");
   throw FatalError("its ACLs must come before its records, but cannot be synced: " + refusal);
 }

@@ -18,10 +18,9 @@ class AccessSync {
   // Syncs once, with retries, and waits until the brokers have the changes. A failure is reported by problem().
   Async<> sync_now();
   Problem problem() const { return tasks_.problem(); }
-  // Whether this instance has given a copy its ACLs.
-  bool has_synced(mapping::TopicId copy) const { return synced_copies_.contains(copy); }
-  // Does that now. Throws FatalError if a cluster refuses it.
-  Async<> sync_new_copy(mapping::TopicId copy);
+  // Gives an empty copy its ACLs, unless this instance has done that, and returns whether it has synced. Throws
+  // FatalError if a cluster refuses it.
+  Async<bool> sync_new_copy(SelectedTopic topic);
 
  private:
   using Sync = Async<> (AccessSync::*)();

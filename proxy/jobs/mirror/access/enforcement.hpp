@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
+#include "proxy/jobs/copy/admission/acl_matching.hpp"
 #include "proxy/kafka/client/types.hpp"
 
 // Which ACLs mean the same at the destination as at the source. Without a DENY, the ALLOWs that it limits would give

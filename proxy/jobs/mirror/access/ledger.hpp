@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "mapping/topic_id.hpp"
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
+#include "proxy/jobs/copy/admission/acl_matching.hpp"
 
 namespace proxy {
 

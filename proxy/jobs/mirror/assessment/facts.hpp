@@ -1,8 +1,8 @@
 #pragma once
+#include "proxy/jobs/copy/admission/readers.hpp"
 #include "proxy/jobs/copy/model/transaction_age.hpp"
 #include "proxy/jobs/copy/topics/adjustments.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
-#include "proxy/jobs/mirror/access/exposure.hpp"
 #include "proxy/jobs/mirror/assessment/divergence.hpp"
 #include "proxy/jobs/mirror/assessment/journal_comparison.hpp"
 #include "proxy/jobs/mirror/assessment/kinds.hpp"
@@ -50,8 +50,9 @@ struct PartitionFacts {
   std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
   bool overlaps = true;                          // false: the two logs were found to have no offset in common
   bool is_emptied = false;                       // the destination's log has had records, and has none left
-  bool has_history = false;      // the former source keeps records from before the promoted topic's late start
-  bool lacks_beginning = false;  // reverse: the former source, of the promoted topic's records
+  bool has_history = false;          // the former source keeps records from before the promoted topic's late start
+  bool may_lack_tombstones = false;  // promote: its backlog has a compaction gap, and is too old
+  bool lacks_beginning = false;      // reverse: the former source, of the promoted topic's records
   std::optional<DivergedRange> diverged = {};  // reverse: what only the former source has
 
   // As the running mirror has measured them. Its reports are at most a few seconds apart while the source grows.
@@ -104,8 +105,8 @@ struct TopicFacts {
   std::string config_refusal = {};  // of the settings that the command would give the copy
   std::vector<ConfigAdjustment> adjustments = {};
   FenceFacts fence = {};
-  std::string takeover_obstacle = {};  // for an empty topic that no mirror has created
-  bool is_growing = false;             // reverse: the destination's log
+  bool has_subscribers = false;  // in an empty topic that no mirror has created
+  bool is_growing = false;       // reverse: the destination's log
 
   bool has_divergence() const {
     return std::ranges::any_of(partitions, [](const PartitionFacts& one) { return !one.divergence.empty(); });
@@ -161,8 +162,8 @@ struct Facts {
   OffsetsByGroup rewinds = {};            // failover: where groups that have overtaken a topic are safe
   std::set<std::string> deselected = {};  // see deselected_copies()
   JournalComparison journal = {};         // without a source
-  bool has_hidden_groups = false;         // for this command's principal, where no mirror has said so
-  ReadAccesses read_accesses = {};
+  admission::ReadAccesses read_accesses = {};
+  std::vector<admission::Objection> hidden_topics = {}, missed_groups = {};  // for this command's principal
   std::set<std::string> deleted_since_promotion = {};  // reverse: only the former source still has these topics
 
   std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }

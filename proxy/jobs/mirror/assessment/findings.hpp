@@ -10,16 +10,28 @@ bool is_about_skipped_input(const Finding& finding);
 // only in their subject are merged.
 class Collector {
  public:
-  Collector(Purpose purpose, std::set<std::string> accepted) : purpose_(purpose), accepted_(std::move(accepted)) {}
+  Collector(Purpose purpose, AcceptedCodes accepted, AcceptPlace place = AcceptPlace::option)
+      : purpose_(purpose), accepted_(std::move(accepted)), place_(place) {}
 
-  void add(const Kind& kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
-  Findings findings() const { return Findings(all_); }
+  // With an `offer`, which is a condition, the remedy ends with the acceptance of the finding's subjects.
+  void add(const Kind& kind, const std::string& subject, const std::string& message, const std::string& remedy = {},
+           std::string_view offer = {});
+  void add(const Kind& kind, const admission::Objection& objection) {
+    add(kind, objection.subject, objection.message, objection.remedy, objection.offer);
+  }
+  Findings findings() const;
 
  private:
+  struct Entry {
+    Finding finding;
+    std::string_view offer;
+  };
+
   Purpose purpose_;
-  std::set<std::string> accepted_;
-  std::vector<Finding> all_;
-  std::map<std::tuple<const Kind*, std::string, std::string>, std::size_t> positions_;
+  AcceptedCodes accepted_;
+  AcceptPlace place_;
+  std::vector<Entry> all_;
+  std::map<std::tuple<const Kind*, bool, std::string, std::string>, std::size_t> positions_;
 };
 
 // A problem whose subjects are left out makes the command fail after it has dealt with the other topics.

@@ -84,12 +84,17 @@ void assess_journal(const Facts& facts, Collector& findings) {
 }
 
 void assess_selected_groups(const Facts& facts, Collector& findings) {
-  if (facts.has_hidden_groups) findings.add(kinds::groups_hidden, "", hidden_groups_reason, hidden_groups_remedy);
+  for (const auto& objection : facts.missed_groups) findings.add(kinds::groups_hidden, objection);
   for (const auto& topic : facts.topics) {
     const auto& name = topic.topic.name;
     if (const auto& record = topic.destination.record; is_copy_for(facts.request.purpose, record)) {
-      if (record->mirror.has_hidden_groups && facts.request.purpose != Purpose::preflight)
-        findings.add(kinds::groups_hidden, "", hidden_groups_reason, hidden_groups_remedy);
+      if (record->mirror.has_hidden_groups && facts.missed_groups.empty() &&
+          facts.request.purpose != Purpose::preflight)
+        for (const auto& pattern : record->mirror.groups)
+          findings.add(kinds::groups_hidden, pattern,
+                       "the mirror may not have found all groups that it is meant to sync",
+                       facts.uses_source() ? "Its log has the remedy. If that has been followed, let it run."
+                                           : "Check each group's offsets before it starts.");
       if (record->mirror.groups.empty() && !record->mirror.skips_groups && !topic.options.groups.empty())
         findings.add(
             kinds::groups_unsynced, name,
@@ -115,34 +120,39 @@ void assess_members(const Facts& facts, Collector& findings) {
         findings.add(kinds::group_active, group,
                      "the group has members at the source, and what they process after the promotion is processed "
                      "again at the destination",
-                     "Stop them, and wait until the group is empty. To promote all the same, accept group_active.");
+                     "Stop them, and wait until the group is empty.", "To promote all the same");
   }
 }
 
 // Whether a failover would skip input, or repeat some.
 void assess_holds(const Facts& facts, Collector& findings) {
   std::int64_t reread = 0;
-  bool is_unheld = false, has_copies = false, has_reports = false;
+  std::set<std::string> unheld, copies;
+  bool has_reports = false;
   for (const auto& topic : facts.topics) {
     const auto& record = topic.destination.record;
     for (const auto& partition : topic.partitions) has_reports = has_reports || partition.report.timestamp > 0;
     if (!is_copy_for(facts.request.purpose, record)) continue;
     for (const auto& partition : topic.partitions) reread += std::min(partition.report.reread, INT64_MAX - reread);
     if (topic.has_divergence()) continue;
-    has_copies = has_copies || !facts.uses_source() || standing_of(facts, topic) == Standing::copy;
-    is_unheld = is_unheld || (!record->mirror.groups.empty() && !record->mirror.holds_offsets);
+    if (!facts.uses_source() || standing_of(facts, topic) == Standing::copy) copies.insert(topic.topic.name);
+    if (!record->mirror.groups.empty() && !record->mirror.holds_offsets) unheld.insert(topic.topic.name);
   }
   const bool has_gaps = std::ranges::any_of(facts.list, [](const auto& one) { return one.second.is_lacking(); });
-  if (is_unheld)
-    findings.add(
-        kinds::may_skip, "",
-        "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
-        facts.uses_source() ? "Run the mirror without `hold_offsets: off`, or accept may_skip." : rewind_all);
-  else if (has_copies && !has_reports && !has_gaps && !facts.uses_source())  // the gaps are stored beside the reports
-    findings.add(kinds::may_skip, "",
-                 "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
-                 rewind_all);
-  else if (has_copies && !has_reports && !has_gaps)
+  const bool lacks_reports = !copies.empty() && !has_reports && !has_gaps;  // the gaps are stored beside the reports
+  if (!unheld.empty())
+    for (const auto& name : unheld)
+      findings.add(kinds::may_skip, name,
+                   "the mirror does not hold offsets back, so after a failover a group can skip input whose output was "
+                   "not copied",
+                   facts.uses_source() ? "Run the mirror without `hold_offsets: off`." : rewind_all,
+                   facts.uses_source() ? "If no group writes to these topics" : "");
+  else if (lacks_reports && !facts.uses_source())
+    for (const auto& name : copies)
+      findings.add(kinds::may_skip, name,
+                   "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
+                   rewind_all);
+  else if (lacks_reports)
     findings.add(kinds::outdated_list, "", "__mirrorpid_progress has no report, without which a failover fails",
                  facts.remedy(remedies::update_list));
   else if (!facts.uses_source() && facts.holds_offsets() && !has_gaps)

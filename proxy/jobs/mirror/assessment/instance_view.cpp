@@ -52,6 +52,13 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   const auto add = [&](const assessment::Kind& kind, auto count, const char* noun, std::string_view what) {
     if (count > 0) findings.add(kind, "", fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
   };
+  const auto add_unaccepted = [&](const assessment::Kind& kind, const auto& items, auto is_affected, const char* noun,
+                                  std::string_view what) {
+    const auto counts = [&](const auto& one) {
+      return std::invoke(is_affected, one) && !is_accepted(status.accepted, kind, one.name);
+    };
+    add(kind, std::ranges::count_if(items, counts), noun, what);
+  };
   const auto topics = [&](TopicStatus::State state) {
     return std::ranges::count(status.topics, state, &TopicStatus::state);
   };
@@ -60,8 +67,8 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   add(kinds::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
       "in the first copy");
   add(kinds::released, std::ranges::count_if(status.topics, &TopicStatus::is_released), "topic", "released");
-  add(kinds::missed_tombstones, std::ranges::count_if(status.topics, &TopicStatus::may_lack_tombstones), "topic",
-      "possibly without some tombstones");
+  add_unaccepted(kinds::missed_tombstones, status.topics, &TopicStatus::may_lack_tombstones, "topic",
+                 "possibly without some tombstones");
   add(kinds::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
   add(kinds::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");
@@ -88,19 +95,22 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   if (!status.lacking_topics.empty())
     findings.add(kinds::uncopied, "",
                  "the source has records that are not being copied in " + list_of(status.lacking_topics));
-  if (!status.deselected_topics.empty())
-    findings.add(kinds::deselected, "", "the selection has left behind " + list_of(status.deselected_topics));
-  if (status.has_hidden_groups) findings.add(kinds::groups_hidden, "", hidden_groups_reason);
-  add(kinds::group_missing, status.inherited_groups.size(), "group",
+  if (const auto left = unaccepted(status.accepted, kinds::deselected, status.deselected_topics); !left.empty())
+    findings.add(kinds::deselected, "", "the selection has left behind " + list_of(left));
+  for (const auto& problem : status.selection_problems)
+    findings.add(problem.is(admission::found::hidden_topics) ? kinds::hidden_topics : kinds::groups_hidden, "",
+                 problem.text());
+  add(kinds::group_missing, unaccepted(status.accepted, kinds::group_missing, status.inherited_groups).size(), "group",
       "without an offset at the source, which is a copy too");
   if (status.is_list_outdated) findings.add(kinds::outdated_list, "", "the standby's topic list is out of date");
   if (status.has_foreign_member)
     findings.add(kinds::foreign_group, "", "an application has joined the mirror's own group");
-  add(kinds::group_behind, groups_behind, "group", late);
-  add(kinds::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
-      "without an offset at the destination");
-  add(kinds::group_before_start, std::ranges::count_if(status.groups, &GroupStatus::is_before_start), "group",
-      "before the late start of a copy");
+  add_unaccepted(
+      kinds::group_behind, status.groups, [now](const GroupStatus& one) { return is_behind(one, now); }, "group", late);
+  add_unaccepted(kinds::group_missing, status.groups, &GroupStatus::is_missing, "group",
+                 "without an offset at the destination");
+  add_unaccepted(kinds::group_before_start, status.groups, &GroupStatus::is_before_start, "group",
+                 "before the late start of a copy");
   return texts_of(findings.findings().with(Severity::problem));
 }
 

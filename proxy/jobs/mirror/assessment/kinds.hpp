@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include "proxy/checks/finding.hpp"
+#include "proxy/jobs/copy/admission/objection.hpp"
 
 // What an assessment can find, and how that affects each command.
 namespace proxy::assessment {
@@ -46,6 +47,8 @@ inline constexpr Kind source_responds{       {"source_responds", "", ": "},
                                                                        {none,    none,    none,    warn,    none}};
 inline constexpr Kind unmatched{             {"unmatched"},            {none,    stop,    stop,    fail,    stop}};
 inline constexpr Kind reserved{              {"missing"},              {none,    stop,    stop,    none,    none}};
+inline constexpr Kind hidden_topics{         admission::found::hidden_topics,
+                                                                       {stop,    stop,    stop,    none,    stop}};
 inline constexpr Kind left_out{              {"left_out"},             {warn,    warn,    skip,    none,    skip}};
 inline constexpr Kind merged_since{          {"left_out"},             {stop,    stop,    stop,    none,    stop}};
 inline constexpr Kind several_sources{       {"unrecorded"},           {none,    stop,    none,    stop,    none}};
@@ -133,7 +136,8 @@ inline constexpr Kind fence_risk{            {"fence_risk"},           {none,   
 // Groups and access
 inline constexpr Kind no_groups{             {"no_groups"},            {none,    warn,    none,    none,    none}};
 inline constexpr Kind groups_unsynced{       {"no_groups"},            {none,    stop,    none,    lack,    none}};
-inline constexpr Kind groups_hidden{         {"no_groups"},            {stop,    stop,    stop,    lack,    none}};
+inline constexpr Kind groups_hidden{         admission::found::hidden_groups,
+                                                                       {stop,    stop,    stop,    lack,    none}};
 inline constexpr Kind group_ahead{           {"group_ahead"},          {none,    stop,    none,    lack,    none}};
 inline constexpr Kind group_active{          {"group_active"},         {none,    none,    stop,    none,    none}};
 inline constexpr Kind group_behind{          {"group_behind"},         {none,    stop,    none,    none,    none}};
@@ -169,7 +173,7 @@ inline constexpr Kind reversal_risk{         {"reversal_risk"},        {none,   
 inline constexpr std::array acceptable{&deselected,         &unrecorded_copy, &topic_in_use,  &unconfirmed_end,
                                        &missed_tombstones,  &groups_unsynced, &groups_hidden, &groups_unsyncable,
                                        &group_ahead,        &group_active,    &group_behind,  &group_missing,
-                                       &group_before_start, &may_skip,        &open_copy};
+                                       &group_before_start, &may_skip,        &open_copy,     &hidden_topics};
 
 }  // namespace kinds
 }  // namespace proxy::assessment

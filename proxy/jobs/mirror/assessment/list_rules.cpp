@@ -79,7 +79,8 @@ void assess_deselected(const Facts& facts, const TopicFacts& topic, std::int64_t
                facts.uses_source()
                    ? "Select it again, or release or delete its copy."
                    : "Move the groups that write to it back to the input of its last records. If applications do not "
-                     "need it, leave it out of this command, or accept deselected.");
+                     "need it, leave it out of this command.",
+               facts.uses_source() ? "" : "To use it as it is");
 }
 
 // A group that writes to such a topic skips input, whichever topics the command selects.
@@ -90,8 +91,8 @@ void assess_left_behind(const Facts& facts, Collector& findings) {
                    "it has left its mirror's selection, so group offsets no longer wait for its records",
                    facts.uses_source() ? "Select it again. If no group writes to it, add it to the mirror's `exclude`, "
                                          "or release or delete its copy."
-                                       : "Move the groups that write to it back to the input of its last records. If "
-                                         "there are none, accept deselected.");
+                                       : "Move the groups that write to it back to the input of its last records.",
+                   facts.uses_source() ? "" : "If there are none");
 }
 
 // kafka-topics.sh takes a regular expression.
@@ -177,7 +178,7 @@ void assess_list_age(const Facts& facts, Collector& findings) {
 
 bool may_settle(const Facts& facts, const Findings& findings) {
   if (facts.instances.value_or(0) == 0 && !(facts.request.is_served && facts.has_source())) return false;
-  const bool syncs_acls = facts.read_accesses.destination.acls &&
+  const bool syncs_acls = facts.read_accesses.are_listed() &&
                           std::ranges::any_of(facts.topics, [](const TopicFacts& topic) { return topic.options.acls; });
   const auto is_passing = [&](const Finding& problem) {
     const auto is = [&](const Kind& kind) { return problem.is(kind); };

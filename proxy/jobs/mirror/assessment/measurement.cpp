@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/copy/model/errors.hpp"
+#include "proxy/jobs/copy/reading/kafka_log.hpp"
+#include "proxy/jobs/copy/reading/read.hpp"
 #include "proxy/jobs/mirror/assessment/scope.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
@@ -118,6 +120,23 @@ Async<> LogMeter::measure_hold(TopicFacts& topic, std::int32_t index, Scheduler:
   } else {
     facts.holding_ms = facts.behind_ms.value_or(elapsed / 1ms);
   }
+}
+
+Async<bool> LogMeter::has_gap_in_backlog(const TopicFacts& topic, std::int32_t index) {
+  const auto& facts = topic.partitions.at(static_cast<std::size_t>(index));
+  const auto permit = co_await readers_.acquire(1);
+  KafkaLog<> log(source_, {topic.topic.name, index});
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const LogView view{scheduler_, log, leader, true, "source"};
+  const auto start = co_await log.list_offset(leader, kafka::OffsetSpec::log_start);
+  for (kafka::FetchRequest request{std::max(start, facts.destination_end.value_or(0))};
+       request.offset < facts.source_end;) {
+    const auto slice = co_await read_slice(view, request);
+    if (has_compaction_gaps(slice)) co_return true;
+    if (slice.to == request.offset) break;  // at an open transaction
+    request.offset = slice.to;
+  }
+  co_return false;
 }
 
 Async<> LogMeter::recall_lag(TopicFacts& topic, std::int32_t index) {

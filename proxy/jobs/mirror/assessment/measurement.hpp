@@ -29,6 +29,9 @@ class LogMeter {
   Async<> measure_hold(TopicFacts& topic, std::int32_t index, Scheduler::Duration elapsed);
   Async<> recall_lag(TopicFacts& topic, std::int32_t index);
 
+  // After measure_lag(). Whether compaction has removed some of the records that the copy lacks.
+  Async<bool> has_gap_in_backlog(const TopicFacts& topic, std::int32_t index);
+
   // For `reverse`: compares the former source, which is the destination, with the cutover.
   Async<> compare_with_cutover(TopicFacts& topic);
 

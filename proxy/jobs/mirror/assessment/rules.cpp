@@ -26,6 +26,7 @@ void assess_selection(const Facts& facts, Collector& findings) {
         kinds::unmatched, pattern,
         goes_by_source ? "the source has no topic that matches" : "the destination has no mirrored topic that matches",
         facts.remedy(goes_by_source ? remedies::check_source_pattern : remedies::check_copy_pattern));
+  for (const auto& objection : facts.hidden_topics) findings.add(kinds::hidden_topics, objection);
   for (const auto& name : facts.selection.reserved)
     findings.add(kinds::reserved, name, "its name at the destination is reserved", facts.remedy(remedies::avoid_name));
   for (const auto& name : facts.selection.left_out)
@@ -99,13 +100,14 @@ void assess_exposure(const Facts& facts, const TopicFacts& topic, Collector& fin
   const auto& record = topic.destination.record;
   const bool is_written =
       is_reversed ? is_live_after_move(topic.source.record) : is_copyable(standing_of(facts, topic));
-  const bool is_accepted =
+  const bool was_accepted =
       record && record->is_copied() && record->mirror.accepts_open_copy && facts.request.purpose != Purpose::preflight;
   const bool gets_acls = (facts.request.config.acls || topic.options.acls) &&
-                         (!record || facts.request.purpose == Purpose::preflight) && accesses.destination.acls &&
-                         accesses.source.has_acls_on(name) && accesses.destination.exposure_of(copy) != Exposure::open;
-  if (!topic.source.exists() || !is_written || is_accepted || gets_acls) return;
-  if (const auto leak = accesses.leak(name, copy)) findings.add(kinds::open_copy, name, leak->cause, leak->remedy);
+                         (!record || facts.request.purpose == Purpose::preflight) &&
+                         would_acls_protect(accesses, name, copy);
+  if (!topic.source.exists() || !is_written || was_accepted || gets_acls) return;
+  if (const auto objection = judge_readers(accesses, facts.request.config, name, copy))
+    findings.add(kinds::open_copy, *objection);
 }
 
 // Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.
@@ -256,7 +258,10 @@ std::vector<std::string> describe_missing_apis(const kafka::Features& features) 
 }
 
 Findings assess(const Facts& facts) {
-  Collector findings(facts.request.purpose, facts.request.config.accepted);
+  const auto& [config, purpose] = std::tie(facts.request.config, facts.request.purpose);
+  // What one command accepts should not stay in the file. But the options of `switch` take only its own codes.
+  const bool is_lasting = purpose == Purpose::preflight || purpose == Purpose::status || config.is_of_switch();
+  Collector findings(purpose, config.accepted, is_lasting ? admission::accept_place(config) : AcceptPlace::option);
   assess_selection(facts, findings);
   assess_topics(facts, findings);
   assess_history(facts, findings);

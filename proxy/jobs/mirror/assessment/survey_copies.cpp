@@ -1,3 +1,4 @@
+#include "proxy/jobs/copy/admission/survey.hpp"
 #include "proxy/jobs/mirror/assessment/standing.hpp"
 #include "proxy/jobs/mirror/assessment/survey_pass.hpp"
 #include "proxy/jobs/mirror/assessment/validation.hpp"
@@ -70,6 +71,17 @@ Scheduler::Duration patience(const SurveyPass& pass, bool may_be_running) {
   return !may_be_running ? 0s : pass.purpose == Purpose::status ? 10s : pass.purpose == Purpose::reverse ? 1s : 0s;
 }
 
+// `promote` copies a backlog by itself, so it cannot leave this judgement to a mirror.
+bool may_have_missed_tombstones(const SurveyPass& pass, const TopicFacts& topic, const PartitionFacts& partition,
+                                const TopicSettings& settings) {
+  const auto now = pass.source.scheduler().timestamp();
+  const auto& report = partition.report;
+  const auto reached = report.timestamp > 0 ? report.reached_timestamp : now - partition.behind_ms.value_or(0);
+  return pass.purpose == Purpose::promote && !topic.may_be_running && settings.is_source_compacted &&
+         partition.progress == PartitionFacts::Progress::behind &&
+         now - std::max(reached, settings.complete_at) > settings.delete_retention_ms;
+}
+
 Async<> check_partition(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topic, Standing standing,
                         std::int32_t index, std::shared_ptr<const TopicSettings> settings) {
   auto& facts = topic.partitions[static_cast<std::size_t>(index)];
@@ -85,6 +97,8 @@ Async<> check_partition(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& 
     if (index < topic.topic.destination_partitions) co_await pass.meter.inspect(clusters, topic, index, settings);
     if (facts.divergence.empty() && pass.purpose != Purpose::preflight)
       co_await pass.meter.measure_lag(topic, index, patience(pass, topic.may_be_running));
+    if (may_have_missed_tombstones(pass, topic, facts, *settings))
+      facts.may_lack_tombstones = co_await pass.meter.has_gap_in_backlog(topic, index);
   }
 }
 
@@ -93,8 +107,8 @@ Async<> check_takeover(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& t
   const auto ends = co_await pass.destination.offsets(selected.destination_name, selected.destination_partitions,
                                                       kafka::OffsetSpec::high_watermark);
   if (std::ranges::any_of(ends, [](std::int64_t end) { return end > 0; })) co_return;
-  auto starts = co_await pass.source.offsets(selected.name, selected.partitions, kafka::OffsetSpec::log_start);
-  topic.takeover_obstacle = co_await takeover_obstacle(clusters, selected, std::move(starts));
+  const auto subscribers = co_await clusters.subscribers_of(selected.destination_name);
+  topic.has_subscribers = subscribers == Subscribers::some;
 }
 
 Async<> check_topic(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topic) {
@@ -110,7 +124,7 @@ Async<> check_topic(SurveyPass& pass, MirrorClusters& clusters, TopicFacts& topi
       checks.push_back(attempt(pass, to_string(partition),
                                check_partition(pass, clusters, topic, standing, partition.partition, shared)));
   if (pass.facts.uses_source() && standing == Standing::unrecorded && pass.purpose != Purpose::reverse &&
-      !clusters.accepts(kinds::topic_in_use.code) &&
+      !clusters.accepts(kinds::topic_in_use, topic.topic.name) &&
       !has_been_copy(topic.stored, topic.topic, topic.destination.config))
     checks.push_back(attempt(pass, topic.topic.name, check_takeover(pass, clusters, topic)));
   if (pass.purpose == Purpose::preflight && standing != Standing::promoted)
@@ -180,19 +194,34 @@ Async<> check_access(SurveyPass& pass, const std::vector<Cohort>& cohorts) {
   pass.facts.access = co_await compare_access(clusters);
 }
 
-Async<> check_exposure(SurveyPass& pass) {
-  pass.facts.read_accesses = co_await read_accesses(pass.source, pass.destination);
+Async<> check_admission(SurveyPass& pass) {
+  pass.facts.read_accesses = co_await admission::survey_readers(pass.source, pass.destination);
+  const auto hidden =
+      co_await admission::survey_hidden_topics(pass.source, pass.config, pass.facts.read_accesses.source);
+  pass.facts.hidden_topics = admission::judge_topic_patterns(hidden);
 }
 
-// A mirror that syncs groups records this, and `status` may have another principal.
-Async<> check_hidden_groups(SurveyPass& pass) {
-  const auto is_unrecorded = [](const TopicFacts& topic) {
-    return !topic.options.groups.empty() &&
-           (!topic.destination.record || topic.destination.record->mirror.groups.empty());
-  };
-  if (pass.purpose == Purpose::preflight ||
-      (pass.purpose == Purpose::promote && std::ranges::any_of(pass.facts.topics, is_unrecorded)))
-    pass.facts.has_hidden_groups = co_await has_hidden_groups(pass.config, pass.source);
+// A mirror records whether it sees all groups. The command may have another principal, so it probes only to explain
+// that record, or where no mirror has made one.
+Async<> check_group_choice(SurveyPass& pass, const Cohort& cohort) {
+  std::set<std::string> topics;
+  bool needs_probe = pass.purpose == Purpose::preflight;
+  for (const auto* topic : cohort.topics) {
+    if (standing_of(pass.facts, *topic) == Standing::promoted) continue;
+    topics.insert(topic->topic.name);
+    const auto& record = topic->destination.record;
+    const bool is_recorded = record && !record->mirror.groups.empty();
+    needs_probe = needs_probe || (is_recorded ? record->mirror.has_hidden_groups : pass.purpose == Purpose::promote);
+  }
+  if (topics.empty()) co_return;
+  auto choice = group_choice(cohort.config);
+  choice.is_default = choice.is_default && std::ranges::contains(choice.patterns, ".*");
+  if (needs_probe) {
+    const auto visibility = co_await admission::survey_group_visibility(pass.source, choice);
+    pass.facts.missed_groups.append_range(admission::judge_group_visibility(choice, visibility));
+  }
+  const auto unmatched = co_await admission::survey_unmatched_groups(pass.source, choice, topics);
+  pass.facts.missed_groups.append_range(admission::judge_group_patterns(unmatched));
 }
 
 }  // namespace
@@ -201,10 +230,9 @@ Async<> survey_copies(SurveyPass& pass) {
   std::list<Async<>> checks;
   const auto cohorts = form_cohorts(pass);
   for (const auto& cohort : cohorts) checks.push_back(check_cohort(pass, cohort));
-  if (pass.facts.uses_source()) {
-    checks.push_back(attempt(pass, "ACLs", check_exposure(pass)));
-    checks.push_back(attempt(pass, "groups", check_hidden_groups(pass)));
-  }
+  if (pass.facts.uses_source()) checks.push_back(attempt(pass, "ACLs", check_admission(pass)));
+  if (pass.facts.uses_source() && pass.purpose != Purpose::reverse)
+    for (const auto& cohort : cohorts) checks.push_back(attempt(pass, "groups", check_group_choice(pass, cohort)));
   if (pass.purpose != Purpose::preflight && pass.purpose != Purpose::reverse)
     checks.push_back(attempt(pass, "ACLs and quotas", check_access(pass, cohorts)));
   for (auto& check : checks) co_await check;

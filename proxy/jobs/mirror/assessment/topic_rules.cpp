@@ -116,8 +116,8 @@ class TopicRules {
         if (is_emptied_original()) return add(kinds::diverged, emptied_reason, remedies::resolve_divergence);
         if (facts_.request.purpose == Purpose::failover && !has_settings_of_copy(topic_.destination.config))
           return add(kinds::unrecorded, "it is not a copy, and stays as it is");
-        if (!topic_.takeover_obstacle.empty())
-          return add(kinds::topic_in_use, topic_.takeover_obstacle, takeover_remedy);
+        if (topic_.has_subscribers)
+          return findings_.add(kinds::topic_in_use, name_, in_use_reason, in_use_remedy, in_use_offer);
         return add(facts_.request.purpose == Purpose::failover ? kinds::unrecorded_copy : kinds::unrecorded,
                    "no readable topic record says that the destination topic is a copy of this source",
                    remedies::record_copy);
@@ -194,10 +194,10 @@ class TopicRules {
 
   void assess_promoted() {
     if (record_->is_released && facts_.request.purpose == Purpose::failover)
-      return add(kinds::released,
-                 "it was released, so it has the records and commits of that test, and lacks the source's since",
-                 "Reset the groups that `group_ahead` names. To use the topic as it is, repeat the failover with "
-                 "--accept released.");
+      return findings_.add(
+          kinds::released, name_,
+          "it was released, so it has the records and commits of that test, and lacks the source's since",
+          "Reset the groups that `group_ahead` names.", "To use the topic as it is in a further run of the failover");
     if (record_->is_released && record_->state == State::promoted)
       return add(kinds::released, "it was released, and a mirror copies it again only after it is deleted",
                  remedies::exclude_released);
@@ -280,18 +280,8 @@ class TopicRules {
                            (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
   }
 
-  // `promote` copies a backlog by itself, so it cannot leave that judgement to a mirror.
   void assess_tombstones() {
-    const auto settings = settings_of(topic_);
-    const auto is_overdue = [&](const PartitionFacts& one) {
-      const auto reached =
-          one.report.timestamp > 0 ? one.report.reached_timestamp : facts_.timestamp - one.behind_ms.value_or(0);
-      return one.progress == Progress::behind &&
-             facts_.timestamp - std::max(reached, settings.complete_at) > settings.delete_retention_ms;
-    };
-    if (record_->may_lack_tombstones ||
-        (facts_.request.purpose == Purpose::promote && !topic_.may_be_running && settings.is_source_compacted &&
-         std::ranges::any_of(topic_.partitions, is_overdue)))
+    if (record_->may_lack_tombstones || std::ranges::any_of(topic_.partitions, &PartitionFacts::may_lack_tombstones))
       add(kinds::missed_tombstones,
           "the copy has been behind for longer than delete.retention.ms, so deleted keys may live on in it",
           facts_.uses_source()

@@ -2,10 +2,10 @@
 
 #include <ranges>
 
+#include "proxy/jobs/copy/admission/survey.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/reading/own_id.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
 #include "proxy/jobs/mirror/access/owned_topics.hpp"
 
 namespace proxy::assessment {
@@ -43,11 +43,10 @@ Async<> try_settings(kafka::Client& source, kafka::Features features, TopicFacts
 Async<> try_acls(kafka::Client& source, const std::vector<TopicFacts*>& topics) {
   const auto permissions = co_await source.cluster_permissions();
   if (!permissions.allowed.contains(Permission::alter)) co_return;
-  const auto acls = co_await list_acls(source);
-  if (!acls) co_return;
+  const auto access = co_await admission::survey_source(source);
   for (auto* topic : topics) {
     const auto deny = fence_acls(topic->topic.name).back();
-    topic->fence.has_acl = !acls_on(*acls, deny).empty() && !acls->contains(deny);
+    topic->fence.has_acl = access.has_acls_on(topic->topic.name) && !access.acls.contains(deny);
   }
 }
 

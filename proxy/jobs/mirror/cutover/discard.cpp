@@ -57,12 +57,13 @@ class Discard final : public Operation {
     }
     if (released.empty() && !report_.is_refused() && !selection.unmatched.empty())
       throw FatalError(selection.unmatched_message());
-    if (released.empty() || context_.config.accepted.contains(found::group_active.code)) co_return released;
+    if (released.empty()) co_return released;
     const auto active =
         co_await destination_.retry([&](kafka::Freshness) { return find_active_groups(destination_, names, ""); });
     for (const auto& group : active.all())
-      report_.refuse(found::group_active, {group}, "the group still reads a released topic",
-                     "Stop its consumers at the destination, and wait until it is empty");
+      if (!is_accepted(context_.config.accepted, found::group_active, group))
+        report_.refuse(found::group_active, {group}, "the group still reads a released topic",
+                       "Stop its consumers at the destination, and wait until it is empty");
     co_return released;
   }
 

@@ -169,12 +169,12 @@ void Drain::require_no_own_commits() {
   if (clusters_.config.is_of_switch()) return;
   for (const auto& [group, action] : groups_.left_groups()) {
     const bool is_ahead = action == OffsetAction::leave_ahead;
-    const auto* code = is_ahead ? assessment::kinds::group_ahead.code : assessment::kinds::group_behind.code;
-    if (!clusters_.accepts(code))
+    const auto& kind = is_ahead ? assessment::kinds::group_ahead : assessment::kinds::group_behind;
+    if (!clusters_.accepts(kind, group))
       throw FatalError(
-          fmt::format("group {} has committed at the destination, so it would {} there. Delete it there, or accept {} "
-                      "to let it keep its offsets",
-                      log::printable(group), is_ahead ? "skip records" : "read records again", code));
+          with_offer(fmt::format("group {} has committed at the destination, so it would {} there. Delete it there",
+                                 log::printable(group), is_ahead ? "skip records" : "read records again"),
+                     "To let it keep its offsets", accept_text(kind, {group}, AcceptPlace::option)));
   }
 }
 

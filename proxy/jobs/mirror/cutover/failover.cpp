@@ -59,9 +59,10 @@ class Failover final : public Operation {
     for (const auto& topic : facts_.topics)
       if (needs_failover(facts_, topic) && !leftovers.contains(topic.topic.name)) pending_.push_back(topic.topic);
     report_lags();
-    if (live_ == Live::copy && accepts(kinds::released))
+    if (live_ == Live::copy)
       for (const auto& topic : facts_.topics)
-        if (const auto& record = topic.destination.record; record && record->is_released)
+        if (const auto& record = topic.destination.record;
+            record && record->is_released && accepts(kinds::released, topic.topic.name))
           taken_over_.push_back(topic.topic);
     if (!taken_over_.empty())
       report_.plan = {"use " + count_of(taken_over_.size(), "released topic") + " in place of the source"};
@@ -147,14 +148,19 @@ class Failover final : public Operation {
   }
 
  private:
-  bool accepts(const FindingType& type) const { return context_.config.accepted.contains(type.code); }
+  bool accepts(const FindingType& type, const std::string& subject = {}) const {
+    return is_accepted(context_.config.accepted, type, subject);
+  }
+  bool accepts(const Finding& finding) const { return is_accepted(context_.config.accepted, finding); }
 
   // What fails this failover, and is no longer looked for in a promoted topic.
   std::vector<std::string> passing_failures() const {
     std::vector<std::string> codes;
     if (live_ == Live::copy && !context_.config.is_of_switch())
       for (const auto* kind : passing_kinds)
-        if (report_.findings.has(*kind) && !accepts(*kind)) codes.emplace_back(kind->code);
+        if (std::ranges::any_of(report_.findings.all(),
+                                [&](const Finding& one) { return one.is(*kind) && !accepts(one); }))
+          codes.emplace_back(kind->code);
     return codes;
   }
 
@@ -172,9 +178,11 @@ class Failover final : public Operation {
           report_.warn(*kind, {}, "an earlier run of the failover has reported this finding",
                        std::string("Follow the remedy that it has printed, and then add --accept ") + kind->code);
       if (std::ranges::contains(record->failed_for, found::foreign_records.code))
-        report_.warn(found::foreign_records, {topic.topic.destination_name},
-                     "had records that no mirror wrote when it failed over",
-                     "To use it as it is, add --accept foreign_records");
+        report_.warn(
+            found::foreign_records, {topic.topic.destination_name},
+            "had records that no mirror wrote when it failed over",
+            with_offer("", "To use it as it is",
+                       accept_text(found::foreign_records, {topic.topic.destination_name}, AcceptPlace::option)));
     }
   }
 
@@ -262,7 +270,7 @@ class Failover final : public Operation {
   const Finding* find_lack() const {
     const auto& findings = report_.findings.all();
     const auto lack = std::ranges::find_if(
-        findings, [this](const Finding& one) { return one.type->fails_failover && !accepts(*one.type); });
+        findings, [this](const Finding& one) { return one.type->fails_failover && !accepts(one); });
     return lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch() ? nullptr : &*lack;
   }
 

@@ -2,6 +2,7 @@
 
 #include "config/patterns.hpp"
 
+#include <fmt/format.h>
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
 
@@ -44,12 +45,16 @@ Async<> StandIn::copy_once(const Run& run, const Topics& topics) {
 
 void StandIn::start(const Topics& topics, bool is_once) {
   auto config = clusters_.config;
-  auto options = clusters_.options();
-  for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
-    if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
+  auto options = clusters_.options("");
+  for (const auto& topic : topics) {  // a mirror that starts replaces the recorded options
+    const auto record = clusters_.records.find(topic.destination_name);
+    if (!record) continue;
+    options.add(record->mirror);
+    if (record->mirror.accepts_open_copy)
+      config.accepted.insert(fmt::format("{}:{}", admission::found::open_copy.code, topic.name));
+  }
   config.groups = options.groups;
   config.has_default_groups = false;
-  if (options.accepts_open_copy) config.accepted.insert("open_copy");
   if (!is_once) config.linger = {};
   config.role = is_once ? config::Mirror::Role::refill : config::Mirror::Role::drain;
   config.start = {};  // `reverse` copies everything that it has deleted

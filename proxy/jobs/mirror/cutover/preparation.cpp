@@ -161,7 +161,7 @@ Async<> Preparation::prepare_claim() {
     // A mirror that has just started writes its options to the topic record. The survey is then stale, and is retried.
     if (record != current_record(records(), topic.topic))
       throw RetriableError("the record of " + topic.topic.name + " is changing");
-    changes_[topic.topic.destination_name] = {record, promoting(topic, options_, clusters_->options())};
+    changes_[topic.topic.destination_name] = {record, promoting(topic, options_, clusters_->options(topic.topic.name))};
     drain_->add(topic);
     sources_[topic.topic.name] = topic.source.config;
   }

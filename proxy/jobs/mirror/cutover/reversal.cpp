@@ -1,9 +1,9 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
 #include <algorithm>
 
+#include "proxy/jobs/copy/admission/acl_matching.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/topics/topic_admin.hpp"
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
 #include "proxy/jobs/mirror/access/owned_topics.hpp"
 #include "proxy/jobs/mirror/assessment/findings.hpp"
 #include "proxy/jobs/mirror/assessment/measurement.hpp"
@@ -134,10 +134,11 @@ class Reversal final : public Operation {
       if (action == Action::convert || action == Action::recopy) describe(topic);
       if (action == Action::remove) changes_[topic.topic.name] = {topic.stored, *topic.stored};
       if (action == Action::convert || (action == Action::recopy && options_.recopies))
-        changes_[topic.topic.name] = {topic.stored, reversing(*facts_, topic, clusters_->options())};
+        changes_[topic.topic.name] = {topic.stored, reversing(*facts_, topic, clusters_->options(topic.topic.name))};
       if (action == Action::fill && context_.config.acls && !topic.destination.record &&
           topic.source.record->source_topic_id != mapping::TopicId())  // which would be the id of a missing topic
-        changes_[topic.topic.name] = {topic.stored, awaiting_fill(*facts_, topic, clusters_->options())};
+        changes_[topic.topic.name] = {topic.stored,
+                                      awaiting_fill(*facts_, topic, clusters_->options(topic.topic.name))};
     }
     const auto intact = targets(with(Action::convert));
     co_await fence_.transactions().report_unfinished(intact, report_);

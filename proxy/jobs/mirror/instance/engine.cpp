@@ -86,9 +86,8 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
   clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
   if (clusters_.holds_offsets())
     clusters_.await_before_connector_offsets([this] { return barrier_.pass_before_connector_offsets(); });
-  clusters_.require_private = [this](const SelectedTopic& topic, kafka::Freshness freshness) {
-    return privacy_.require(topic, freshness);
-  };
+  if (config.acls)
+    clusters_.sync_first_acls = [this](const SelectedTopic& topic) { return access_.sync_new_copy(topic); };
 }
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
@@ -232,7 +231,7 @@ Async<MirrorOutcome> Engine::copy_once() {
         "topics that were promoted or released at the destination ({}) are not copied: exclude them, or run `reverse` "
         "for a failback",
         promoted));
-  if (clusters_.has_hidden_groups && !clusters_.accepts("no_groups")) co_return MirrorOutcome::failed;
+  if (!clusters_.admission.selection_problems().empty()) co_return MirrorOutcome::failed;
   if (!has_groups || !has_log_starts || overtaken != gaps.end()) co_return MirrorOutcome::failed;
   const auto outcome = result.outcome();
   co_return outcome == MirrorOutcome::copied&& groups_.is_held() ? MirrorOutcome::copied_committed : outcome;
@@ -326,7 +325,7 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.deselected_topics = list_.deselected();
   status.inherited_groups = reporter_.inherited_groups();
   status.accepted = clusters_.config.accepted;
-  status.has_hidden_groups = clusters_.has_hidden_groups;
+  status.selection_problems = clusters_.admission.selection_problems();
   status.is_list_outdated = list_.is_outdated();
   status.has_foreign_member = foreign_members_.exist();
   status.stuck_backfills = stuck_backfills_;

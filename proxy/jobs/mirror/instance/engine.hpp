@@ -1,7 +1,6 @@
 #pragma once
 #include "proxy/jobs/copy/model/instance.hpp"
 #include "proxy/jobs/mirror/access/access_sync.hpp"
-#include "proxy/jobs/mirror/access/privacy_check.hpp"
 #include "proxy/jobs/mirror/instance/assignment.hpp"
 #include "proxy/jobs/mirror/instance/foreign_members.hpp"
 #include "proxy/jobs/mirror/instance/reporter.hpp"
@@ -56,7 +55,6 @@ class Engine final : public Instance {
   GroupSync groups_;
   LogStartSync log_starts_;
   AccessSync access_;
-  PrivacyCheck privacy_{clusters_, access_};
   bool is_draining_ = false, has_reversed_topics_ = false;
   Reporter reporter_;
   ForeignMembers foreign_members_{clusters_, topics_};

@@ -126,15 +126,26 @@ PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_
           std::make_unique<KafkaDestination>(*this, partition)};
 }
 
-TopicRecord::MirrorOptions MirrorClusters::options() const {
+TopicRecord::MirrorOptions MirrorClusters::options(const std::string& topic) const {
   TopicRecord::MirrorOptions options{group, config.groups, config.acls, config.quotas};
   options.holds_offsets = holds_offsets();
   options.skips_groups = config.groups.empty();
-  options.accepts_open_copy = accepts("open_copy");
+  options.accepts_open_copy = accepts(admission::found::open_copy, topic);
   options.starts_latest = config.start.kind == config::Start::Kind::latest;
   if (config.is_from_file()) options.name = config.name;
   for (const auto& server : config.source.bootstrap_servers) options.source.push_back(to_string(server));
   return options;
+}
+
+Async<bool> MirrorClusters::is_copy_empty(SelectedTopic topic) {
+  try {
+    const auto ends = co_await destination.offsets(topic.destination_name, topic.destination_partitions,
+                                                   kafka::OffsetSpec::high_watermark);
+    co_return std::ranges::all_of(ends, [](std::int64_t end) { return end == 0; });
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::leader_not_available) throw;
+    co_return true;  // an offline partition must not keep the others from starting
+  }
 }
 
 Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic topic, kafka::Freshness freshness) {

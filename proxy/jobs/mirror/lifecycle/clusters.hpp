@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/base/coalesced.hpp"
+#include "proxy/jobs/copy/admission/admission.hpp"
 #include "proxy/jobs/copy/model/job.hpp"
 #include "proxy/jobs/copy/reading/kafka_log.hpp"
 #include "proxy/jobs/mirror/lifecycle/gateway_check.hpp"
@@ -11,6 +12,10 @@ namespace proxy {
 
 // The instances' consumer group at the source.
 std::string group_of(const config::Mirror& config, const std::string& destination_id);
+
+inline admission::GroupChoice group_choice(const config::Mirror& config) {
+  return {config.groups, config.has_default_groups, config.group};
+}
 
 // The region in the producer id of the mirrors of a source cluster.
 mapping::Region region_of(const std::string& cluster_id);
@@ -27,9 +32,13 @@ class MirrorClusters {
   }
   PartitionLink link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings);
   Async<Subscribers> subscribers_of(std::string destination_topic);
-  TopicRecord::MirrorOptions options() const;
+  // `topic` is the source's.
+  TopicRecord::MirrorOptions options(const std::string& topic) const;
   bool holds_offsets() const { return config.offset_hold.count() > 0 && !config.groups.empty(); }
-  bool accepts(const char* code) const { return config.accepted.contains(code); }
+  bool accepts(const FindingType& type, const std::string& subject) const {
+    return is_accepted(config.accepted, type, subject);
+  }
+  Async<bool> is_copy_empty(SelectedTopic topic);
   void await_before_emptying(std::function<Async<>()> wait) { context_.before_emptying = std::move(wait); }
   void await_before_connector_offsets(std::function<Async<>()> wait) {
     context_.before_connector_offsets = std::move(wait);
@@ -55,15 +64,15 @@ class MirrorClusters {
   Scheduler& scheduler;
   kafka::Client& source;
   kafka::Client& destination;
-  const std::string group;              // the instances' consumer group at the source
-  TopicRecords records;                 // of the destination
+  const std::string group;  // the instances' consumer group at the source
+  TopicRecords records;     // of the destination
+  admission::Admission admission{config, source, destination};
   bool is_service = false;              // false: a run that ends by itself
   std::set<std::string> late_topics;    // those that `start` applies to: the source had them when the run began
   std::set<std::string> unheld_topics;  // an earlier run did not hold offsets for them, and nobody has checked them yet
-  bool has_hidden_groups = false;       // see has_hidden_groups()
   bool is_replaced = false;             // by the reversed mirror, for all topics
-  // Of a running mirror. Throws FatalError if records must not be written to the copy, because anybody could read them.
-  std::function<Async<>(const SelectedTopic&, kafka::Freshness)> require_private;
+  // Of a running mirror with `acls`. See AccessSync::sync_new_copy().
+  std::function<Async<bool>(const SelectedTopic&)> sync_first_acls;
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();

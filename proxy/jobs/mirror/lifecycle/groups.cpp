@@ -43,18 +43,6 @@ std::vector<std::string> groups_for(const config::Mirror& command, const TopicRe
   return command.has_default_groups && is_recorded ? recorded.groups : command.groups;
 }
 
-Async<bool> has_hidden_groups(const config::Mirror& config, kafka::Client& source) {
-  if (!config.has_default_groups) co_return false;
-  const std::string any_group = "any-application-group";
-  try {
-    co_await source.probe_group(any_group, kafka::Permission::describe);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    co_return error.is_authorization_failure();
-  }
-  co_return false;
-}
-
 std::vector<std::string> ActiveGroups::all() const {
   std::set<std::string> groups;
   for (const auto& entry : by_topic) groups.insert_range(entry.second);

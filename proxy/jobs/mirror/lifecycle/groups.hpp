@@ -12,13 +12,6 @@ Async<bool> may_have_groups(kafka::Client& client);
 // The patterns of the groups that a command is about, for a topic whose mirror has these options.
 std::vector<std::string> groups_for(const config::Mirror& command, const TopicRecord::MirrorOptions& recorded);
 
-// Whether the default `groups` may miss some. Brokers do not list a group that the principal may not describe.
-Async<bool> has_hidden_groups(const config::Mirror& config, kafka::Client& source);
-inline constexpr const char* hidden_groups_reason =
-    "the mirror may not describe all groups at the source, so it cannot find and sync them";
-inline constexpr const char* hidden_groups_remedy =
-    "Grant it Describe on the group '*', or name the groups with --groups or `groups`.";
-
 // The groups of applications that have members, by the topics that they read.
 struct ActiveGroups {
   std::map<std::string, std::set<std::string>> by_topic;

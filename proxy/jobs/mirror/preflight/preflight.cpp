@@ -190,7 +190,6 @@ class MirrorCheck {
           standing == assessment::Standing::returning || standing == assessment::Standing::original)
         returning_.insert(topic.topic.name);
     for (auto finding : findings.all()) {
-      if (finding.is(assessment::kinds::groups_hidden)) report_.findings.add(finding);
       for (const auto& subject : std::exchange(finding.subjects, {})) {
         finding.subjects = {subject};
         report_.findings.add(finding);
@@ -208,13 +207,18 @@ class MirrorCheck {
     if (!foreign.empty()) report_.add(found::foreign_group, problem, {}, foreign);
   }
 
+  // The default also selects the groups of tomorrow.
+  std::string synced_groups(const std::string& one) const {
+    return group_resource(config_.has_default_groups ? "*" : one);
+  }
+
   Async<> check_group(kafka::Group group) {
     std::shared_ptr<const kafka::GroupOffsets> offsets;
     try {
       offsets = co_await source_.client.group_offsets(group);
     } catch (const kafka::Error& error) {
       if (error.is_authorization_failure())
-        source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(group.id));
+        source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, synced_groups(group.id));
       else
         report_.add(found::group_unchecked, error.code() == kafka::Code::unsupported_api ? warning : problem,
                     {group.id}, error.what());
@@ -230,7 +234,7 @@ class MirrorCheck {
   Async<> check_destination_group(std::string group) {
     if (!destination_.is_usable) co_return;
     if (co_await destination_.acls.is_denied(destination_.client.probe_group(group, Permission::read)))
-      destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group));
+      destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, synced_groups(group));
   }
 
   // Brokers do not list a group that may not be described either.

@@ -265,7 +265,8 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
   const auto limit = std::min(write_limit(), released_end());
   const bool is_seeding = link_.settings->seed_phase == SeedPhase::writing;
   WritePlan plan(slice, link_.settings->batch_size_max,
-                 is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit);
+                 is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit,
+                 link_.settings->has_share_group ? WritePlan::SmallBatches::kept : WritePlan::SmallBatches::joined);
   // A merge can begin at any time, and would outrun a periodic check of the topic.
   if (link_.settings->refuses_merged_batches && plan.has_mapped_batch())
     throw BlockedError(

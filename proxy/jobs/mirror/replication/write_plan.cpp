@@ -39,11 +39,13 @@ bool is_dense(const RecordBatchHeader& header) {
 
 }  // namespace
 
-WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler filler, std::int64_t limit)
+WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler filler, std::int64_t limit,
+                     SmallBatches small_batches)
     : owner_(slice.fetched.owner),
       batch_size_max_(batch_size_max),
       filler_(filler),
       limit_(limit),
+      small_batches_(small_batches),
       slice_size_(filler == Filler::markers ? slice.fetched.records.size() : 0),
       position_(slice.from),
       end_{-1, slice.from} {
@@ -100,7 +102,7 @@ bool WritePlan::is_small(std::size_t index) const {
 
 // Whether the batch at `index` can join the one before it.
 bool WritePlan::is_mergeable(std::size_t index, Compression compression) const {
-  if (index >= batches_.size()) return false;
+  if (index >= batches_.size() || small_batches_ == SmallBatches::kept) return false;
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
   if (filler_ == Filler::null_records) return head.compression() == compression;
   if (!is_small(index)) return false;

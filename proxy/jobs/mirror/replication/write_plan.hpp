@@ -18,9 +18,11 @@ class WritePlan {
 
   enum class Filler { markers, null_records };
 
+  enum class SmallBatches { joined, kept };
+
   // The plan ends at offset `limit` at the latest.
   WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler filler = Filler::markers,
-            std::int64_t limit = INT64_MAX);
+            std::int64_t limit = INT64_MAX, SmallBatches small_batches = SmallBatches::joined);
 
   std::optional<Write> next();
 
@@ -48,6 +50,7 @@ class WritePlan {
   std::size_t batch_size_max_;
   Filler filler_;
   std::int64_t limit_;
+  SmallBatches small_batches_;
   std::vector<std::span<std::byte>> batches_;  // those with committed records
   std::size_t slice_size_;                     // 0 while seeding
   std::int64_t position_;

@@ -151,8 +151,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_return State::frozen;
   }
 
-  if (!settings_) co_await keeper_.withdraw_open_copy();
-  co_await clusters_.require_private(topic_, settings_ ? kafka::Freshness::cached : kafka::Freshness::refreshed);
+  co_await require_admission();
 
   // Replicators start only after this attempt, so that the topic is configured before their first write.
   std::exception_ptr error;
@@ -177,6 +176,23 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   const bool is_complete = keeper_.current()->state == TopicRecord::State::mirroring &&
                            !keeper_.current()->is_end_unconfirmed && topic_.destination_partitions == topic_.partitions;
   co_return is_complete ? State::in_sync : State::pending;
+}
+
+// An acceptance may be meant for a public source, so a new copy of another one still gets its ACLs first.
+Async<> MirroredTopic::require_admission() {
+  auto& admission = clusters_.admission;
+  if (!settings_) co_await keeper_.withdraw_open_copy();
+  co_await admission.refresh(settings_ ? kafka::Freshness::cached : kafka::Freshness::refreshed);
+  admission.announce_external_authorizers();
+  if (!settings_ && clusters_.sync_first_acls && admission.accesses().are_listed()) {
+    const bool has_synced = co_await clusters_.sync_first_acls(topic_);
+    if (has_synced) co_await admission.refresh(kafka::Freshness::refreshed);
+  }
+  auto problem = admission.judge(topic_.name, topic_.destination_name);
+  if (!problem) co_return;
+  const bool is_empty = co_await clusters_.is_copy_empty(topic_);
+  if (!is_empty) problem->message += ". What has been copied is still readable there";
+  throw FatalError(problem->explanation());
 }
 
 // This comes before any request to the source, which may be why the backfill does not advance.
@@ -231,6 +247,7 @@ Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& rec
     co_return State::in_sync;
   const auto source = co_await describe_source();
   const auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
+  co_await clusters_.admission.refresh(kafka::Freshness::cached);
   retention_ = Retention::source;  // the least that the copy must keep; the command sets the rest
   publish(settings_for(source, destination));
   co_return settings_->write_block.empty() ? State::in_sync : State::pending;
@@ -328,6 +345,7 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
   settings.backfilled = backfill_.open_partitions(*keeper_.current());
   settings.has_other_records = has_other_records_ && !keeper_.is_settled(keeper_.current());
   settings.refuses_merged_batches = !source_record_ && may_belong_to_others(clusters_.config, topic_, source_record_);
+  settings.has_share_group = clusters_.admission.has_share_group(topic_.name, topic_.destination_name);
   settings.may_be_emptied = retention_ == Retention::none;
   settings.write_block = configs_.write_block(desired(source), destination, settings.seed_phase);
   // The source's retention may stand in for a refused -1, but means nothing where the source only compacts.

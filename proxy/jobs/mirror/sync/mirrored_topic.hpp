@@ -41,6 +41,7 @@ class MirroredTopic {
 
  private:
   Async<State> synchronize();
+  Async<> require_admission();
   Async<> end_hopeless_backfill(const TopicRecord& record);
   Async<kafka::TopicConfig> describe_source();
   // The state to stay in if the topic must not be used as a copy, or not yet.

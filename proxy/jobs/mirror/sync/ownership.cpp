@@ -98,17 +98,6 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
                                stored->source_cluster_id, text_of(remedies::leave_to_owner, clusters.config.origin)));
 }
 
-Async<std::string> takeover_obstacle(MirrorClusters& clusters, const SelectedTopic& topic,
-                                     std::vector<std::int64_t> starts) {
-  const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
-  if (subscribers == Subscribers::some)
-    co_return "the destination has an empty topic of this name with a subscribed consumer group, which would get the source's records";
-  if (!starts.empty() && std::ranges::max(starts) > quick_markers_max)
-    co_return "the destination has an empty topic of this name, whose consumers would get the null records that advance "
-              "it to the source's log start";
-  co_return "";
-}
-
 Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {
   using enum LogContents;
   const auto shared = std::make_shared<const TopicSettings>(std::move(settings));

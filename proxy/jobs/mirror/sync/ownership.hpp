@@ -18,12 +18,13 @@ void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& top
 // Returns whether all partitions have other records. Each replicator then stops, and says where the logs differ.
 Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings);
 
-// Why an empty topic that no mirror has created must not become a copy that begins at these offsets. Empty if it may.
-// Its consumers would get the source's records. Those without a group cannot be seen, so it gets no padding either.
-Async<std::string> takeover_obstacle(MirrorClusters& clusters, const SelectedTopic& topic,
-                                     std::vector<std::int64_t> starts);
-inline constexpr const char* takeover_remedy =
-    "If applications use it, exclude the topic or give the mirror a prefix. Otherwise delete it there, so that the "
-    "mirror creates it, or accept topic_in_use.";
+// An empty topic that no mirror has created does not become a copy while a group subscribes to it.
+inline constexpr FindingType topic_in_use{"topic_in_use"};
+inline constexpr const char* in_use_reason =
+    "the destination has an empty topic of this name with a subscribed consumer group, which would get the source's "
+    "records";
+inline constexpr const char* in_use_remedy =
+    "If applications use it, exclude the topic or give the mirror a prefix. Otherwise stop that group.";
+inline constexpr const char* in_use_offer = "If the group is meant to read the copy";
 
 }  // namespace proxy

@@ -17,9 +17,9 @@ namespace {
 using kafka::OffsetSpec;
 
 // A one-off run with fewer options must not make a later promotion skip groups or ACLs.
-void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
+void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters, const std::string& topic) {
   if (clusters.is_service) options = {};
-  options.add(clusters.options());
+  options.add(clusters.options(topic));
 }
 
 // An offline partition must not keep the others from starting.
@@ -107,7 +107,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.follow_log_start = clusters_.config.follow_log_start;
-  add_options(record.mirror, clusters_);
+  add_options(record.mirror, clusters_, topic_.name);
   // The applications' ACLs of a former source stay suspended, also when it is recreated or gets another source.
   if (seen_record_ &&
       (seen_record_->source_topic_id == topic_.id || seen_record_->destination_topic_id == topic_.destination_id))
@@ -134,12 +134,16 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
-  record.mirror.has_hidden_groups = clusters_.has_hidden_groups;
+  record.mirror.has_hidden_groups = clusters_.admission.may_miss_groups();
   if (!record.is_adopted) record.began_at = clusters_.scheduler.timestamp();
-  record.existed_before = existed_before && !record.is_adopted && !clusters_.accepts("topic_in_use");
-  if (record.existed_before) {
-    const auto obstacle = co_await takeover_obstacle(clusters_, topic_, record.initial_offsets);
-    if (!obstacle.empty()) throw FatalError(fmt::format("{}. {}", obstacle, takeover_remedy));
+  if (existed_before && !record.is_adopted && !clusters_.accepts(topic_in_use, topic_.name)) {
+    const auto subscribers = co_await clusters_.subscribers_of(topic_.destination_name);
+    if (subscribers == Subscribers::some)
+      throw FatalError(with_offer(fmt::format("{}. {}", in_use_reason, in_use_remedy), in_use_offer,
+                                  accept_text(topic_in_use, {topic_.name}, admission::accept_place(clusters_.config))));
+    // Consumers without a group cannot be seen, so they get markers instead of padding as long as that is quick.
+    record.existed_before =
+        std::ranges::all_of(record.initial_offsets, [](std::int64_t start) { return start <= quick_markers_max; });
   }
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
   if (is_compacted(source) && !record.initial_offsets.empty() && !record.existed_before) {
@@ -226,11 +230,13 @@ Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& 
 void RecordKeeper::note_options() {
   if (clusters_.holds_offsets() && !record_->mirror.groups.empty() && !record_->mirror.holds_offsets)
     clusters_.unheld_topics.insert(topic_.name);
-  add_options(record_->mirror, clusters_);
+  add_options(record_->mirror, clusters_, topic_.name);
 }
 
 Async<> RecordKeeper::withdraw_open_copy() {
-  if (!settled_record_ || !settled_record_->mirror.accepts_open_copy || clusters_.accepts("open_copy")) co_return;
+  if (!settled_record_ || !settled_record_->mirror.accepts_open_copy ||
+      clusters_.accepts(admission::found::open_copy, topic_.name))
+    co_return;
   auto record = *settled_record_;
   record.mirror.accepts_open_copy = record_->mirror.accepts_open_copy = false;
   co_await store(record);
@@ -243,7 +249,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   record.source_steps = clusters_.source_steps(topic_);
-  if (!clusters_.config.copies_only_records()) record.mirror.has_hidden_groups = clusters_.has_hidden_groups;
+  if (!clusters_.config.copies_only_records()) record.mirror.has_hidden_groups = clusters_.admission.may_miss_groups();
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

@@ -41,9 +41,13 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
 
 Async<> TopicSync::start_round() {
   auto selection = co_await fetch_selection(clusters_.config, clusters_.source, clusters_.destination);
-  const bool hides_groups = co_await has_hidden_groups(clusters_.config, clusters_.source);
-  if (!std::exchange(clusters_.has_hidden_groups, hides_groups) && hides_groups && !clusters_.accepts("no_groups"))
-    log::error(fmt::format("{}. {}", hidden_groups_reason, hidden_groups_remedy));
+  // The mirror of a command goes by the command's verdict.
+  if (clusters_.config.role == config::Mirror::Role::mirror) {
+    const auto known = clusters_.admission.selection_problems();
+    co_await clusters_.admission.judge_selection(group_choice(clusters_.config), selection);
+    for (const auto& problem : clusters_.admission.selection_problems())
+      if (!std::ranges::contains(known, problem)) log::error(problem.text(), {{"code", problem.type->code}});
+  }
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
     log::warn("the source has no topic to copy that matches",
               {{"topics", fmt::format("{}", fmt::join(selection.unmatched, ", "))}});

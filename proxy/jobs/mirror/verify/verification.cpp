@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/jobs/copy/admission/survey.hpp"
 #include "proxy/jobs/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/jobs/mirror/lifecycle/groups.hpp"
 #include "proxy/jobs/mirror/lifecycle/lineage.hpp"
@@ -125,6 +126,10 @@ Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka
   for (const auto& name : selection.left_out) log::warn(fmt::format("topic {} is left out: {}", name, left_out_reason));
   Verdict verdict;
   if (!selection.unmatched.empty()) verdict.failures[""] = selection.unmatched_message();
+  const auto access = co_await admission::survey_source(source);
+  const auto hidden = co_await admission::survey_hidden_topics(source, config, access);
+  for (const auto& objection : admission::judge_topic_patterns(hidden))
+    if (const auto problem = problem_of(objection, config)) verdict.failures.try_emplace("", problem->text());
   const auto topics = co_await describe_topics(config, source, destination, selection.topics, verdict);
   std::vector<TopicPartition> partitions;
   for (const auto& [name, topic] : topics)

@@ -172,7 +172,7 @@ Async<> Lead::learn_subscriptions(Scheduler::Time deadline) {
   for (;; co_await scheduler_.sleep(100ms)) {
     const auto groups = co_await list_application_groups(context_.source);
     const auto unknown = co_await shared_.positions.learn(groups);
-    if (unknown.empty() || options_.accepted.contains(found::subscription_unknown.code)) co_return;
+    if (unaccepted(options_.accepted, found::subscription_unknown, unknown).empty()) co_return;
     if (scheduler_.now() < deadline) continue;
     cutover::Report judged;
     judged.refuse(found::subscription_unknown, unknown,
@@ -308,7 +308,7 @@ Async<> Lead::fence_written_topics() {
 Async<GroupPositions> Lead::find_positions() {
   const auto groups = co_await list_application_groups(context_.source);
   auto positions = co_await shared_.positions.look(groups, promotion_.topics());
-  if (const auto names = unaccepted_positions(positions.at_risk(), options_.accepted); !names.empty())
+  if (const auto names = unaccepted(options_.accepted, found::uncommitted, positions.at_risk()); !names.empty())
     throw FatalError("group " + list_of(names) + " has no committed offset, and could skip records: repeat the switch");
   co_return positions;
 }

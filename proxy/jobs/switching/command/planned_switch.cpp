@@ -72,8 +72,9 @@ class PlannedSwitch final : public cutover::Operation {
     report_.active_groups.clear();
     report_.advice.clear();
     auto findings = report_.findings.all();  // the lead has waited for those groups
-    if (!options_.accepted.contains(found::subscription_unknown.code))
-      std::erase_if(findings, [](const Finding& one) { return one.is(found::subscription_unknown); });
+    std::erase_if(findings, [this](const Finding& one) {
+      return one.is(found::subscription_unknown) && !is_accepted(options_.accepted, one);
+    });
     report_.findings = Findings(std::move(findings));
     Ending ending(context_, *presence_, *lead_, promotion_);
     co_await ending.run(failure);

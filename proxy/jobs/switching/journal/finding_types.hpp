@@ -37,17 +37,21 @@ inline constexpr FindingType excluded{"excluded", "topic {}: "};
 inline constexpr FindingType source_deleted{"source_deleted", "topic {}: "};
 inline constexpr FindingType obsolete{"obsolete", "topic {}: "};
 inline constexpr FindingType promoted{"promoted", "topic {}: "};
-inline constexpr FindingType lagging{"lagging", "partition {}: "};
-inline constexpr FindingType under_replicated{"under_replicated", "partition {}: "};
-inline constexpr FindingType epoch_limit{"epoch_limit", "partition {}: "};
+inline constexpr FindingType lagging{.code = "lagging", .lead = "partition {}: ", .subject = SubjectKind::partition};
+inline constexpr FindingType under_replicated{
+    .code = "under_replicated", .lead = "partition {}: ", .subject = SubjectKind::partition};
+inline constexpr FindingType epoch_limit{
+    .code = "epoch_limit", .lead = "partition {}: ", .subject = SubjectKind::partition};
 
 // Groups
 inline constexpr FindingType share_group{"share_group", "share group {}: "};
 inline constexpr FindingType group_active{"group_active", "group {}: "};
 inline constexpr FindingType group_protocol{"group_protocol", "group {}: "};
 inline constexpr FindingType group_ahead{"group_ahead", "group {}: "};
-inline constexpr FindingType uncommitted{"uncommitted", "group {}: ", ". ",
-                                         "the groups may skip records or read them again"};
+inline constexpr FindingType uncommitted{.code = "uncommitted",
+                                         .lead = "group {}: ",
+                                         .if_accepted = "the groups may skip records or read them again",
+                                         .subject = SubjectKind::group_in_partition};
 inline constexpr FindingType subscription_unknown{"unchecked", "group {}: "};
 
 // What the instances see of the clients

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
+#include "proxy/jobs/copy/admission/acl_matching.hpp"
 #include "proxy/jobs/switching/journal/finding_types.hpp"
 
 namespace proxy::switching {

@@ -53,7 +53,7 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
   for (const auto& instance : clients.instances) {
     names.insert(instance.name);
     if (instance.standby != target &&
-        (instance.problems.empty() || options.accepted.contains(found::replica_problem.code)))
+        (instance.problems.empty() || is_accepted(options.accepted, found::replica_problem, instance.name)))
       report.refuse(found::other_standby, {instance.name}, "its standby is another cluster",
                     "Give all instances the same file. If the standby was rebuilt, restart them");
   }

@@ -21,12 +21,7 @@ struct SwitchOptions {
 // These refusals rest on a judgement, or a later step would still stop the switch.
 AcceptableTypes acceptable_types();
 
-// Before a group's id, this accepts `uncommitted` for that group alone.
-inline constexpr std::string_view uncommitted_group_prefix = "uncommitted:";
-// Those of GroupPositions::at_risk() that are not accepted.
-Finding::Subjects unaccepted_positions(Finding::Subjects at_risk, const AcceptedCodes& accepted);
-
-// As in checks/acceptance.hpp, and also for single groups.
+// As in checks/acceptance.hpp, with those types.
 Findings with_accepted(const Findings& findings, const AcceptedCodes& accepted);
 Findings with_overrides(const Findings& findings, const AcceptedCodes& accepted);
 

@@ -109,6 +109,23 @@ struct CreateTopics : ControllerApi<std::int16_t> {
   }
 };
 
+// A validation, whose response has the topic's settings.
+struct DescribeNewTopic : ControllerApi<Configs> {
+  static constexpr Call call{"CreateTopics", {5, 5}, &codec::create_topics::response};
+
+  static void write(Writer& body, Version version, const Items& items) { CreateTopics::write(body, version, items); }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& fields : response["Topics"].elements) {
+      Configs configs;
+      for (const auto& entry : fields["Configs"].elements)
+        configs[string_of(entry["Name"])] = string_of(entry["Value"]);
+      results.emplace(string_of(fields["Name"]), result(fields, std::move(configs)));
+    }
+    return results;
+  }
+};
+
 struct CreatePartitions : ControllerApi<bool> {
   static constexpr Call call{"CreatePartitions", {1, 2}, &codec::create_partitions::response};
 
@@ -251,6 +268,10 @@ Async<Configs> WireBroker::describe_defaults(const std::string& topic) {
 Async<std::int16_t> WireBroker::create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                              AdminMode mode) {
   return submit<CreateTopics>(topic, {shape, std::move(configs), mode}, static_cast<int>(mode));
+}
+
+Async<Configs> WireBroker::describe_new_topic(const std::string& topic) {
+  return submit<DescribeNewTopic>(topic, {{1}, {}, AdminMode::validate_only});
 }
 
 Async<bool> WireBroker::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {

@@ -244,6 +244,25 @@ struct DescribeGroups : DescribeApi<std::vector<GroupMember>> {
   }
 };
 
+// The response also has the partitions whose start offset is not set yet.
+struct ShareGroupTopics : GroupApi<Nothing, Subscription> {
+  static constexpr Call call = DescribeShareGroupOffsets::call;
+  static std::size_t capacity(Version version) { return DescribeShareGroupOffsets::capacity(version); }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    DescribeShareGroupOffsets::write(body, version, items);
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements) {
+      Subscription subscription;
+      for (const auto& topic : group["Topics"].elements) subscription.topics.insert(string_of(topic["TopicName"]));
+      results.emplace(string_of(group["GroupId"]), result(group, std::move(subscription)));
+    }
+    return results;
+  }
+};
+
 struct ConsumerGroupDescribe : DescribeApi<Subscription> {
   static constexpr Call call{"ConsumerGroupDescribe", {0, 1}, &codec::consumer_group_describe::response};
 
@@ -365,6 +384,7 @@ Async<GroupDescription> WireBroker::describe_group(const Group& group) {
 }
 
 Async<Subscription> WireBroker::describe_subscription(const Group& group) {
+  if (group.type == GroupType::share) return submit<ShareGroupTopics>(group.id, {});
   if (group.type == GroupType::streams) return submit<StreamsGroupDescribe>(group.id, {});
   return submit<ConsumerGroupDescribe>(group.id, {});
 }

@@ -29,6 +29,9 @@ struct DescribeAcls : ClusterApi<Nothing, std::optional<Acls>> {
   }
   static Results read(const MessageValue& response, const Items&) {
     if (code_of(response) == Code::security_disabled) return {{"", Value()}};
+    // Brokers make this of the exception that the authorizers of Ranger and Keycloak throw.
+    if (code_of(response) == Code::unknown_server_error)
+      return {{"", Error(Code::unsupported_api, "the cluster's authorizer does not list ACLs")}};
     Acls acls;
     for (const auto& resource : response["Resources"].elements)
       for (const auto& fields : resource["Acls"].elements)

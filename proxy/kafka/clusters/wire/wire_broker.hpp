@@ -47,6 +47,7 @@ class WireBroker final : public Broker {
   Async<Configs> describe_defaults(const std::string& topic) override;
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                    AdminMode mode) override;
+  Async<Configs> describe_new_topic(const std::string& topic) override;
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override;
   Async<Nothing> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
                           SendGuard guard) override;

@@ -41,6 +41,30 @@ proxy::kafka::Configs random_settings(std::mt19937& random) {
 
 }  // namespace
 
+TEST_CASE_METHOD(Operated, "a running merge takes a new position for a paused topic, and only once") {
+  start_merge();
+  REQUIRE(has_merged());
+  run_for(30s);
+  const WantedPosition back_to_4{"orders", 0, WantedPosition::Place::offset, 4};
+  CHECK(refusals_of(back_to_4) == Codes{"members"});
+
+  options().paused = {"orders"};
+  mirror.reset();
+  start_merge();
+  run_for(1min);
+  CHECK(refusals_of(back_to_4).empty());
+  CHECK(a.committed(group(), orders) == 4);
+  CHECK(b.log_end(orders) == 10);
+
+  for (const auto* paused : {"", "orders", ""}) {
+    options().paused = {paused};
+    mirror.reset();
+    start_merge();
+    run_for(2min);
+    CHECK(b.log_end(orders) == 16);
+  }
+}
+
 TEST_CASE("the plan of a dry run equals what the run then does") {
   std::mt19937 random(GENERATE(range(1U, 61U)));
   Merging pair;

@@ -265,7 +265,7 @@ TEST_CASE_METHOD(Exactness, "an operator's commit waits if a merge in another gr
 }
 
 TEST_CASE("chained records wait while the source's merges may not be read") {
-  Exactness pair(secured);
+  Exactness pair(secured, secured);
   pair.create_orders();
   pair.write_chained({9});
   const auto denial = deny(mirror_user, Operation::read, "__mirrorpid_merges");

@@ -64,7 +64,7 @@ TEST_CASE("a first copy waits if the destination's default retention would delet
     pair.b.alter_config("orders", {{{"retention.ms", "604800000"}}});
   else
     pair.options().start = {config::Start::Kind::time, pair.clock.timestamp() - 1h / 1ms};
-  REQUIRE(pair.merge_once() == 1);  // it still keeps less than the source
+  REQUIRE(pair.merge_once() == (is_intent ? 0 : 1));  // a default that keeps less than the source is a problem
   pair.run_for(5s);
   CHECK(pair.status_codes() == Codes{"topics_differ"});
   const auto counts = pair.verify_merge().at(0).counts;

@@ -213,7 +213,7 @@ TEST_CASE("a clone at its original's address takes no position that only a delet
 }
 
 TEST_CASE("two clusters with one id and one address are told apart, or the merge says that it cannot") {
-  Merging pair(secured);
+  Merging pair(secured, secured);
   const bool may_describe = GENERATE(true, false);
   for (const bool is_second : {false, true}) {
     if (is_second) pair.rebuild(pair.a, "a");

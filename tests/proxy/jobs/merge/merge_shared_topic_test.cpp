@@ -145,13 +145,17 @@ TEST_CASE("a merged topic follows the compaction lags of all its sources") {
   CHECK(hub.setting("min.compaction.lag.ms") == "86400000");
 }
 
-TEST_CASE_METHOD(Merging, "status fails while a topic that no merge has created keeps less than the source") {
+TEST_CASE_METHOD(Merging, "status fails while a topic keeps less than the source, unless its owner has set that") {
   create_orders({{"retention.ms", "864000000"}});
-  b.create_topic("orders", 1, 1, {{"retention.ms", "86400000"}});
+  b.create_topic("orders", 1, 1);
   CHECK(merge_once() == 1);
   CHECK(merged_keys(b, orders) == merged_keys(a, orders));
   CHECK_FALSE(merge_status().is_ok());
-  options().accepted = {"topics_differ"};
+  if (GENERATE(false, true))
+    options().accepted = {"topics_differ:orders"};
+  else
+    b.alter_config("orders", {{{"retention.ms", "86400000"}}});
+  run_for(1s);
   CHECK(merge_once() == 0);
   CHECK(merge_status().is_ok());
   CHECK(status_codes() == Codes{"topics_differ"});
@@ -177,6 +181,19 @@ TEST_CASE("a second site waits before it mixes its schema ids with the first one
   hub.merge_first_site(framed(2, "v"));
   hub.expect_accepted("shared_registry");
   hub.merge_first_site(framed(2, "v"));
+}
+
+TEST_CASE("ids of eight bytes are ids, and Java's longs are none") {
+  using namespace std::string_literals;
+  SharingSites hub;
+  const bool is_long = GENERATE(false, true);
+  const auto value = is_long ? "\0\0\1\x9b\x70\x11\x22\x33"s : "\0\0\0\0\0\0\0\0\7data"s;
+  hub.merge_first_site(value);
+  for (int count = 0; count < 2; ++count) hub.write(hub.a, value);
+  if (is_long)
+    CHECK(hub.merge_once() == 0);
+  else
+    hub.expect_wait("shared_registry");
 }
 
 TEST_CASE("a source that has changed its ID is no rival of its new partitions and topics") {

@@ -256,7 +256,7 @@ TEST_CASE("the history of a further source fills one segment too, also beside a 
   CHECK(pair.b.topic_config("orders").value("segment.ms") == std::to_string(hour));
 }
 
-TEST_CASE("a merge warns if it was behind for longer than delete.retention.ms") {
+TEST_CASE("a merge fails if it was behind for longer than delete.retention.ms") {
   Merging pair;
   pair.create_orders({{"cleanup.policy", "compact"},
                       {"segment.ms", "1"},
@@ -270,7 +270,7 @@ TEST_CASE("a merge warns if it was behind for longer than delete.retention.ms") 
   const bool is_late = GENERATE(true, false);
   pair.run_for(is_late ? 11min : 2min);
   REQUIRE(pair.a.read(orders).size() < 14);
-  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.merge_once() == (is_late ? 1 : 0));
   CHECK(pair.has_logged("deleted keys may live on") == is_late);
 }
 

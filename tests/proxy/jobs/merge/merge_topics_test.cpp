@@ -66,7 +66,7 @@ TEST_CASE("an operator's topic has a finding for as long as it keeps less than i
   CHECK(pair.findings().empty());
 }
 
-TEST_CASE("a pattern does not write into the destination's own compacted topic, and its name does") {
+TEST_CASE("a pattern does not write into the destination's own compacted topic, also with the code alone accepted") {
   Merging pair;
   const TopicPartition schemas{GENERATE("_schemas", "app-changelog"), 0};
   for (auto* cluster : {&pair.a, &pair.b}) {
@@ -75,7 +75,8 @@ TEST_CASE("a pattern does not write into the destination's own compacted topic, 
   pair.fill(pair.a, schemas, 5);
   pair.write_batches(pair.b, schemas, 5, GENERATE(5, mapping::layout::pack({99}, {5}).value));  // through a listener
   pair.create_orders();
-  CHECK(pair.check_merge() == Codes{"not_merged"});
+  pair.options().accepted = {"shared_keys"};
+  CHECK(pair.check_merge() == Codes{schemas.topic == "_schemas" ? "not_merged" : "shared_keys"});
   CHECK(pair.merge_once() == 1);
   CHECK(pair.b.log_end(schemas) == 5);
   CHECK(pair.b.log_end(orders) == 10);
@@ -287,7 +288,7 @@ TEST_CASE_METHOD(AlteringAll, "topics that are merged into each other do not rai
     for (auto& route : routes) {
       route.merge->alter_topics = config::AlterTopics::all;
       route.merge->chained = config::Chained::skip;
-      route.merge->accepted = {"topics_differ"};
+      route.merge->accepted = {"topics_differ", "open_copy:orders"};
       REQUIRE(copy_once(route) == 0);
     }
     return setting("retention.bytes");

@@ -6,7 +6,8 @@ namespace {
 
 // A running merge of `orders` and `night`.
 struct Nightly : Merging {
-  Nightly() : Merging(secured) {
+  Nightly() : Merging(secured, secured) {
+    options().accepted = {"hidden_topics:.*"};  // the tests hide a topic with a DENY
     create_orders();
     a.create_topic(night.topic, 3, 1);
     fill(a, night, 10);

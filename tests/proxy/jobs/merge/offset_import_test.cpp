@@ -389,7 +389,8 @@ TEST_CASE_METHOD(Replacing, "an import tells of offsets that the source has dele
   a.delete_records(orders, 11);
   CHECK_THAT(OffsetImporter(*this, {forth}).text(), mentions("continues at offset 11; the source has deleted"));
   a.delete_records(orders, 12);
-  CHECK_THAT(expect_import(3), mentions("refused: [records_deleted] the source has deleted the offsets 10 to 11"));
+  CHECK_THAT(expect_import(3),
+             mentions("refused: [records_deleted] orders: the source has deleted the offsets 10 to 11"));
   CHECK_THAT(expect_import(0, {.accepted = {refused::records_deleted.code}}), mentions("continues at offset 12"));
   CHECK(merge_once() == 0);
   CHECK(verifies());

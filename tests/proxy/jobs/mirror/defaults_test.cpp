@@ -1,5 +1,4 @@
 // With its defaults, a standby is complete and private, or `status`, `promote` and `failover` fail.
-#include "proxy/jobs/mirror/access/exposure.hpp"
 #include "tests/proxy/jobs/mirror/pipeline.hpp"
 #include "tests/proxy/jobs/world/pair.hpp"
 
@@ -104,17 +103,19 @@ TEST_CASE("a restricted topic is not copied to an open cluster, unless that is a
   CHECK(pair.b.log_end(orders) == pair.a.log_end(orders) - 1);
 }
 
-TEST_CASE("a topic without ACLs is not copied between two clusters that may both allow everyone") {
-  const memory::Options lenient{.has_authorizer = true, .allows_everyone = true};
+TEST_CASE("two clusters that both allow everyone need a statement only if the mirror is a super user") {
+  memory::Options lenient{.has_authorizer = true, .allows_everyone = true};
+  const bool is_super_user = GENERATE(false, true);
+  if (is_super_user) lenient.super_users.insert(mirror_user);
   Defaults pair(lenient, lenient);
   for (auto* cluster : {&pair.a, &pair.b})
     for (const auto& acl : kafka::Acls(cluster->acls()))
       if (acl.resource == Acl::Resource::topic) cluster->remove_acl(acl);
   pair.forth.config.acls = GENERATE(false, true);
-  CHECK(pair.dry_run(pair.forth).exit_code == 3);
-  CHECK(pair.copy_once(pair.forth) == 1);
-  CHECK((!pair.b.has_topic("orders") || pair.b.log_end(orders) == 0));
-  CHECK(pair.copy_once(accepting(pair.forth, "open_copy")) == 0);
+  CHECK(pair.dry_run(pair.forth).exit_code == (is_super_user ? 3 : 0));
+  CHECK(pair.copy_once(pair.forth) == (is_super_user ? 1 : 0));
+  CHECK((pair.b.has_topic("orders") && pair.b.log_end(orders) > 0) == !is_super_user);
+  CHECK(pair.copy_once(accepting(pair.forth, "open_copy:a=open")) == 0);
   CHECK(has_all_records(pair.a, pair.b, "orders"));
 }
 
@@ -126,24 +127,26 @@ TEST_CASE("a promotion without a running mirror goes by the last mirror's accept
   pair.expect(0, Verb::promote, pair.forth);
 }
 
-TEST_CASE("a DENY for one principal does not make a copy private") {
-  const auto everybody = allow("User:*", Operation::read, "orders"),
-             owner = allow("User:shop", Operation::read, "orders");
-  const auto deny = [](const char* principal) {
-    auto acl = allow(principal, Operation::all, "orders");
-    acl.permission = Acl::Permission::deny;
-    return acl;
-  };
-  const auto leaks = [](kafka::Acls source, kafka::Acls copy) {
-    const auto restricted = proxy::Exposure::restricted;
-    const proxy::ReadAccesses both{{std::move(source), restricted}, {std::move(copy), restricted}};
-    return both.leak("orders", "orders").has_value();
-  };
-  CHECK(leaks({owner}, {everybody, deny("User:guest")}));
-  CHECK(leaks({owner, deny("User:guest")}, {everybody, deny("User:guest")}));
-  CHECK(leaks({everybody, deny("User:intern")}, {everybody, deny("User:guest")}));
-  CHECK_FALSE(leaks({everybody, deny("User:guest")}, {everybody, deny("User:guest")}));
-  CHECK_FALSE(leaks({owner}, {everybody, deny("User:*")}));
+TEST_CASE("an acceptance for one topic leaves the next restricted one refused") {
+  Defaults pair(secured, {});
+  pair.forth.config.acls = false;
+  pair.fill(pair.a, output, 10);
+  CHECK(pair.copy_once(accepting(pair.forth, "open_copy:orders")) == 1);
+  CHECK(pair.has_logged("--accept open_copy:output"));
+  CHECK(has_all_records(pair.a, pair.b, "orders"));
+  CHECK((!pair.b.has_topic(output.topic) || pair.b.log_end(output) == 0));
+  pair.expect(3, Verb::promote, pair.forth);
+}
+
+TEST_CASE_METHOD(Defaults, "a group pattern without a match is a problem while another group has offsets") {
+  forth.config.has_default_groups = false;
+  forth.config.groups = {"biling.*"};
+  CHECK(copy_once(forth) == 1);
+  expect_status({"no_groups"});
+  CHECK_THAT(expect(3, Verb::promote, forth), mentions("--accept 'no_groups:biling.*'"));
+  forth.config.groups.emplace_back("billing");
+  CHECK(copy_once(forth) == 0);
+  expect_status({});
 }
 
 TEST_CASE("a copy gets its ACLs before its first record") {

@@ -286,7 +286,7 @@ TEST_CASE("a refusal for missing commits names each group's override, which acce
   const auto judged = switching::with_overrides(findings, {"uncommitted:a"});
   CHECK(judged.with(proxy::Severity::warning).at(0).subjects == std::set<std::string>{"a in t-0", "a in t-1"});
   CHECK_THAT(judged.with(proxy::Severity::problem).at(0).remedy,
-             mentions("--accept 'uncommitted:a in b' accepts this only"));
+             mentions("--accept 'uncommitted:a in b' proceeds anyway"));
   CHECK_FALSE(
       switching::with_overrides(findings, {"uncommitted:a", "uncommitted:a in b"}).has(proxy::Severity::problem));
 }

@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/merge/inspect/check/check.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // What `check --connect` says about the groups that are to follow a merge.
 namespace proxy::preflight {

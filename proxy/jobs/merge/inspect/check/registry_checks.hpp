@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/merge/inspect/check/check.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 namespace proxy::preflight {
 

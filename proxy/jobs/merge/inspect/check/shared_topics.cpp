@@ -12,8 +12,8 @@ void note_exclusive(const MergeClusters& clusters, Exclusive what, const std::st
   auto& problem = reach.exclusives[key];
   if (clusters.positions.topic_claim(destination, clusters.destination.metadata().topic(destination).id, what))
     reach.claims.insert(key);
-  if (clusters.accepts(finding_type_of(what)) || (what == Exclusive::schema_ids && clusters.translator)) return;
-  problem = shared_topic(clusters, what, destination, "another merge's records");
+  if (clusters.accepts(finding_type_of(what), topic) || (what == Exclusive::schema_ids && clusters.translator)) return;
+  problem = shared_topic(clusters, what, topic, "another merge's records");
   problem->subjects = {topic};
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/jobs/merge/inspect/check/check.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
 // The destination shows a conflict between two merges of one file only once one of them has begun.
 namespace proxy::preflight {

@@ -140,7 +140,7 @@ Async<> CopySearch::run() {
       failures_[partition.from] = error.what();
     }
   }
-  if (is_foreign) for_all_ = Beginning{{}, foreign_table(clusters_, topic_.name)};
+  if (is_foreign) for_all_ = Beginning{{}, foreign_table(clusters_, topic_.name, unaccepted_sources())};
 }
 
 Async<Partitions> CopySearch::survey_sources() {
@@ -201,12 +201,24 @@ Async<> CopySearch::decide(const SurveyedPartition& partition, const PartitionVe
   }
 }
 
+// A pattern easily selects a compacted topic by accident, because every cluster can have its own changelogs. So the
+// code alone, which is there for the merge's other topics, covers only a destination that `topics` or `into` names.
+Finding::Subjects CopySearch::unaccepted_sources() const {
+  Finding::Subjects topics;
+  bool is_named = !clusters_.config.into.empty() && !clusters_.renaming;
+  for (const auto& topic : selection_.topics) {
+    topics.insert(topic.name);
+    is_named = is_named || clusters_.names_literally(topic.name);
+  }
+  auto accepted = clusters_.config.accepted;
+  if (!is_named) accepted.erase(merge_found::foreign_keys.code);
+  return unaccepted(accepted, merge_found::foreign_keys, std::move(topics));
+}
+
 // Whether the destination is a compacted topic whose records, unless they are copies, this merge would overwrite. A
-// pattern easily selects such a topic by accident: every cluster can have its own changelogs, for example. A topic that
-// `topics` or `into` names literally is exempt, and a tool's topic has been judged before.
+// tool's topic that a pattern selects has been judged before.
 Async<bool> CopySearch::may_be_foreign_table() {
-  if (!topic_.has_records() || (!clusters_.config.into.empty() && !clusters_.renaming) || selection_.topics.empty() ||
-      clusters_.names_literally(selection_.topics.front().name) ||
+  if (!topic_.has_records() || unaccepted_sources().empty() ||
       is_tool_topic_by_pattern(clusters_, selection_.topics.front().name))
     co_return false;
   auto settings = topic_.config;

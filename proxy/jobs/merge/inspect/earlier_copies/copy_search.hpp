@@ -28,6 +28,7 @@ class CopySearch {
   Async<Verdicts> compare(Partitions& all);
   Async<> decide(const SurveyedPartition& partition, const PartitionVerdict& verdict, TopicEvidence siblings,
                  const Authors* authors);
+  Finding::Subjects unaccepted_sources() const;
   Async<bool> may_be_foreign_table();
 
   MergeClusters& clusters_;

@@ -43,7 +43,7 @@ Async<> Obstacles::try_move(const SurveyedPartition& partition) {
   const auto& position = *partition.choice.position;
   const auto& commit = position.commit;
   if ((!position.source && !position.destination) || commit.details->partition != partition.to.partition ||
-      clusters_.accepts(merge_found::position_inferred))
+      clusters_.accepts(merge_found::position_inferred, partition.from.topic))
     co_return;
   const auto route = partition.route(clusters_);
   KafkaLog<> source(clusters_.source, route.from), destination(clusters_.destination, route.to);

@@ -88,15 +88,18 @@ Beginning after_import(const MergeRoute& route, std::int64_t imported, const Par
                               clusters.setting("earlier_copies"), way)}};
 }
 
-Finding foreign_table(const MergeClusters& clusters, const std::string& topic) {
+Finding foreign_table(const MergeClusters& clusters, const std::string& topic, const Finding::Subjects& sources) {
   return {
-      &merge_found::not_merged,
+      &merge_found::foreign_keys,
       Severity::problem,
       {},
       fmt::format(
           "topic {} at the destination is compacted and has records of its own, whose values the merge would overwrite",
           topic),
-      fmt::format("Add it to {}, or name it literally to merge it all the same", clusters.setting("exclude"))};
+      fmt::format("Merge into another topic with {}, or add the topic to {}. If the keys differ or are meant to "
+                  "overwrite those, add {}",
+                  clusters.setting("into"), clusters.setting("exclude"),
+                  clusters.accepting(merge_found::foreign_keys, sources))};
 }
 
 }  // namespace proxy::inspect

@@ -16,6 +16,6 @@ Beginning continue_at(const MergeRoute& route, const Proposal& proposal);
 Beginning after_import(const MergeRoute& route, std::int64_t imported, const PartitionVerdict& found,
                        const Proposal& proposal);
 
-Finding foreign_table(const MergeClusters& clusters, const std::string& topic);
+Finding foreign_table(const MergeClusters& clusters, const std::string& topic, const Finding::Subjects& sources);
 
 }  // namespace proxy::inspect

@@ -69,7 +69,8 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
   const bool is_reset = partition.choice.position && !partition.choice.position->commit.pair;
   bool is_explained = obstacle.has_value();
   if (const auto stored = clusters.positions.find(route.key()); stored && !partition.choice.outdated)
-    for (const auto& [finding, until] : stored->findings) {
+    for (const auto& [reported, until] : stored->findings) {
+      const auto finding = with_acceptance(route, reported);
       const bool is_problem = finding.severity == Severity::problem;
       if (is_problem && (is_reset || finding.is(merge_found::records_deleted))) continue;  // the commit tells
       if (until > 0 ? until <= clusters.scheduler.timestamp() : !partition.is_being_merged || obstacle) continue;
@@ -211,6 +212,14 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
     auto report = co_await group_status(*clusters, topics);
     status.groups = std::move(report.groups);
     for (auto& finding : report.findings) status.findings.add(std::move(finding));
+  }
+  for (auto& topic : status.topics) {
+    const auto blocks = [&](const Finding& one) {
+      return stops_records(one) && one.subjects.contains(topic.name) && !one.is(merge_found::open_transaction) &&
+             !one.is(merge_found::group_behind) && !one.is(merge_found::source_fenced);
+    };
+    if (topic.activity == Activity::running && std::ranges::any_of(status.findings.all(), blocks))
+      topic.activity = Activity::blocked;
   }
   co_await complete_list(*clusters, topics.unlisted(), selection, status);
   std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return status.unlisted.contains(topic.name); });

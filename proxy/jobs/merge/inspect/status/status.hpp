@@ -15,8 +15,9 @@ struct PartitionLag {
   bool is_held = false;  // all is merged up to an open transaction that the merge has seen
 };
 
-// `starting`: a service has the merge, but no instance has subscribed to the topic yet.
-enum class Activity { stopped, starting, running, paused };
+// `starting`: a service has the merge, but no instance has subscribed to the topic yet. `blocked`: one has, but a
+// problem keeps records from being merged.
+enum class Activity { stopped, starting, running, paused, blocked };
 
 struct MergedTopicStatus {
   std::string name, destination;
@@ -27,7 +28,7 @@ struct MergedTopicStatus {
 
   bool is_being_merged() const { return activity >= Activity::running; }
   const char* state_name() const {
-    return std::array{"stopped", "starting", "running", "paused"}.at(static_cast<std::size_t>(activity));
+    return std::array{"stopped", "starting", "running", "paused", "blocked"}.at(static_cast<std::size_t>(activity));
   }
   std::int64_t lag() const;
   std::optional<std::int64_t> behind_ms() const;  // of the partition that is furthest behind

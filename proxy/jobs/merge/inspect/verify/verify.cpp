@@ -66,6 +66,8 @@ Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client
   co_await unlisted.review(selection);
   MergeVerification result{{.unlisted = unlisted.names()}};
   if (auto refused = clusters->positions.problem()) result.findings.add(std::move(*refused));
+  co_await clusters->admission.judge_selection({}, selection);
+  for (const auto& problem : clusters->admission.selection_problems()) result.findings.add(problem);
   auto partitions = co_await survey(*clusters, selection, result, NewTopics::awaited);
   for (const auto& topic : selection.topics) {
     if (!result.left_out.contains(topic.name)) continue;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/jobs/merge/model/commit.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 #include "tests/proxy/jobs/world/proxy_model.hpp"
 
 namespace standby {

@@ -1,4 +1,4 @@
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/clusters.hpp"
 
 #include <fmt/format.h>
 
@@ -144,22 +144,6 @@ std::string MergeClusters::position_command(const std::vector<std::string>& posi
   return command;
 }
 
-std::string MergeClusters::accepting(const FindingType& type) const {
-  return config.is_from_file() ? fmt::format("`accept: [{}]`", type.code) : fmt::format("--accept {}", type.code);
-}
-
-Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, std::int64_t id) const {
-  if (former_ids != nullptr) co_return former_ids->mapped(leader.topic_id, to.partition, {id}).value;
-  if (!clusters.mapper) co_return co_await clusters.destination.stored_id(to, leader, id);
-  const mapping::ProducerId producer{id};
-  const auto mapped = co_await clusters.mapper->map(clusters.scheduler, leader.topic_id, to.partition, producer);
-  co_return mapped.value;
-}
-
-std::string MergeRoute::reset_command(const std::string& where) const {
-  return clusters.position_command({fmt::format("{}:{}@{}", from.topic, from.partition, where)});
-}
-
 Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic) {
   try {
     co_return co_await cluster.describe_config(topic);
@@ -167,13 +151,6 @@ Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::
     if (error.is_retriable()) throw;
     co_return std::nullopt;
   }
-}
-
-FatalError beyond_log_end(const MergeRoute& route, std::int64_t position, std::int64_t log_end) {
-  return FatalError(
-      fmt::format("the source's log ends at offset {}, before the position {}, so it has lost records. Stop all "
-                  "instances, and choose where to continue: {}",
-                  log_end, position, route.reset_command("OFFSET")));
 }
 
 std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,

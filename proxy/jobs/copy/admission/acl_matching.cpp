@@ -1,4 +1,4 @@
-#include "proxy/jobs/mirror/access/acl_matching.hpp"
+#include "proxy/jobs/copy/admission/acl_matching.hpp"
 
 #include <fmt/format.h>
 

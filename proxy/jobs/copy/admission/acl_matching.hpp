@@ -9,7 +9,7 @@ namespace proxy {
 using kafka::Acl;
 using kafka::Acls;
 
-inline constexpr std::string_view any_principal = "User:*";
+inline constexpr std::string_view any_principal = "User:*", anonymous_principal = "User:ANONYMOUS";
 
 // The ACLs whose pattern matches every resource that the pattern of `target` matches.
 std::vector<const Acl*> acls_on(const Acls& acls, const Acl& target);

@@ -2,6 +2,7 @@
 #include "config/topic_template.hpp"
 #include "config/types/merge.hpp"
 #include "proxy/base/record_budget.hpp"
+#include "proxy/jobs/copy/admission/admission.hpp"
 #include "proxy/jobs/copy/model/errors.hpp"
 #include "proxy/jobs/copy/model/selection.hpp"
 #include "proxy/jobs/copy/reading/context.hpp"
@@ -11,7 +12,6 @@
 #include "proxy/jobs/merge/model/position_store.hpp"
 #include "proxy/jobs/merge/model/run_allowance.hpp"
 #include "proxy/jobs/merge/model/write_rounds.hpp"
-#include "proxy/jobs/merge/schemas/framing.hpp"
 #include "proxy/kafka/client/client.hpp"
 
 namespace proxy {
@@ -67,9 +67,14 @@ class MergeClusters {
   std::string setting(std::string_view key) const;
   // The command with which an operator sets these positions, each written TOPIC:PARTITION@WHERE.
   std::string position_command(const std::vector<std::string>& positions) const;
-  // Whether the operator lets the merge go on despite such a finding, and how to write that.
-  bool accepts(const FindingType& type) const { return config.accepted.contains(type.code); }
-  std::string accepting(const FindingType& type) const;
+  // Whether the operator lets a source topic go on despite such a finding, and how to write that.
+  bool accepts(const FindingType& type, const std::string& topic) const {
+    return is_accepted(config.accepted, type, topic);
+  }
+  std::string accepting(const FindingType& type, const Finding::Subjects& topics) const {
+    return accept_text(type, topics, admission::accept_place(config));
+  }
+  admission::GroupChoice group_choice() const { return {config.groups, false, group}; }
 
   const config::Merge& config;
   Scheduler& scheduler;
@@ -84,6 +89,7 @@ class MergeClusters {
   PositionStore positions;                              // at the destination
   PositionStore source_positions;                       // of the merges into the source
   Moves source_moves, destination_moves;
+  admission::Admission admission{config, source, destination};
   // What this instance last saw of its partitions, and in which topic. It is newer than the stored positions if a topic
   // is deleted between two checkpoints, or while the destination is out of reach.
   std::map<TopicPartition, std::pair<mapping::TopicId, Backlog>> backlogs;
@@ -114,41 +120,8 @@ class MergeClusters {
   std::map<std::int32_t, DestinationBroker> destination_brokers_;
 };
 
-// -1: unlimited.
-struct RetentionLimits {
-  std::int64_t ms = -1, bytes = -1;
-};
-
-// What the topic task tells the partitions of one topic. Its `write_block` holds all of them.
-struct MergeSettings : TopicSettings {
-  bool is_stamped = false;    // the destination has LogAppendTime
-  bool keeps_codec = false;   // the destination is known to store batches as they are compressed
-  std::string shortage = {};  // why the partitions wait that the destination lacks
-  RetentionLimits source_retention = {}, destination_retention = {};
-  RetentionLimits default_retention =
-      {};  // those of the destination's that are its brokers' defaults, and below the source's
-  schemas::Parts translated = schemas::no_parts;
-};
-
-// A partition of the source, and the one that it is merged into.
-struct MergeRoute {
-  MergeClusters& clusters;
-  TopicPartition from, to;
-  const MergeSettings& settings;
-  const OriginTable* former_ids = nullptr;  // set to search for what was merged under another source id
-
-  PositionKey key() const { return {to.topic, clusters.source_id, from}; }
-  // The command with which an operator sets the position to an offset, `earliest` or `current`.
-  std::string reset_command(const std::string& where) const;
-
-  // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
-  Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
-};
-
 // Nothing: the topic may not be described.
 Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
-
-FatalError beyond_log_end(const MergeRoute& route, std::int64_t position, std::int64_t log_end);
 
 std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
                                std::int32_t needed);

@@ -1,8 +1,8 @@
 #pragma once
 #include "proxy/jobs/copy/model/selection.hpp"
-#include "proxy/jobs/merge/model/context.hpp"
+#include "proxy/jobs/merge/model/route.hpp"
 
-// Whether a topic may be merged into its destination.
+// Whether the name, the settings and the permissions of a destination topic let it take a source's records.
 namespace proxy {
 
 struct SourceTopic : SelectedTopic {

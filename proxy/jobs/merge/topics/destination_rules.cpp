@@ -1,4 +1,4 @@
-#include "proxy/jobs/merge/topics/admission.hpp"
+#include "proxy/jobs/merge/topics/destination_rules.hpp"
 
 #include <fmt/format.h>
 
@@ -67,7 +67,7 @@ Async<std::optional<Finding>> judge_read_access(MergeClusters& clusters, std::st
 // A topic can serve a compacted source and one that is not only by keeping all their records.
 static std::optional<Finding> endless_growth(const MergeClusters& clusters, const SourceTopic& source,
                                              const DestinationTopic& destination) {
-  if (!destination.config || clusters.accepts(merge_found::ends_compaction)) return std::nullopt;
+  if (!destination.config || clusters.accepts(merge_found::ends_compaction, source.name)) return std::nullopt;
   const bool is_plain = ends_compaction(*destination.config, source.config);
   if (!is_plain && !ends_retention(*destination.config, source.config)) return std::nullopt;
   const auto writers = clusters.positions.sources_of(destination.name, destination.id);
@@ -75,7 +75,7 @@ static std::optional<Finding> endless_growth(const MergeClusters& clusters, cons
     return writer.first.source_id == clusters.source_id && writer.first.source.topic == source.name;
   });
   if (is_alone && !is_plain) return std::nullopt;  // it keeps only what its source has had
-  const auto accepting = "To let it grow, add " + clusters.accepting(merge_found::ends_compaction);
+  const auto accepting = "To let it grow, add " + clusters.accepting(merge_found::ends_compaction, {source.name});
   return Finding{&merge_found::ends_compaction,
                  Severity::problem,
                  {},
