@@ -52,6 +52,10 @@ constexpr auto mirror_codes = std::to_array<AcceptableCode>({
     {"unrecorded"},
 });
 
+bool is_statement(std::string_view item) {
+  return item.starts_with("open_copy:") && (item.ends_with("=open") || item.ends_with("=closed"));
+}
+
 Parsed<std::vector<std::string>> parse_codes(std::string_view text, const char* job,
                                              std::span<const AcceptableCode> acceptable) {
   auto items = split_list(text);
@@ -59,8 +63,9 @@ Parsed<std::vector<std::string>> parse_codes(std::string_view text, const char* 
     const auto colon = item.find(':');
     const auto known = std::ranges::find(acceptable, item.substr(0, colon), &AcceptableCode::code);
     if (known == acceptable.end())
-      return std::unexpected(fmt::format("is not a finding that a {} can accept: use {}", job,
-                                         fmt::join(acceptable | std::views::transform(&AcceptableCode::code), ", ")));
+      return std::unexpected(
+          fmt::format("is not a finding that a {} can accept: use {}. Each subject needs a code of its own", job,
+                      fmt::join(acceptable | std::views::transform(&AcceptableCode::code), ", ")));
     if (colon == std::string_view::npos) continue;
     const auto subject = item.substr(colon + 1);
     if (known->subject.empty())
@@ -69,6 +74,10 @@ Parsed<std::vector<std::string>> parse_codes(std::string_view text, const char* 
     if (subject.empty() || subject.starts_with(' '))
       return std::unexpected(
           fmt::format("needs a subject right after the colon, as in {}:{}", known->code, known->subject));
+    if (known->subject == "TOPIC" && subject.find_first_of("'\" =") != std::string_view::npos && !is_statement(item))
+      return std::unexpected(
+          "has a subject that no topic can have. Put quotes around a whole item, and commas between items. A statement "
+          "about a cluster is open_copy:CLUSTER_ID=open or open_copy:CLUSTER_ID=closed");
     if (const auto pattern = parse_pattern(subject); !pattern)
       return std::unexpected("has a subject that " + pattern.error());
   }

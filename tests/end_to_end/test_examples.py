@@ -128,7 +128,7 @@ class Examples(unittest.TestCase):
         self.shell.follow(self.page("docs/merge.md"), "Checking a merge")
         self.hub.delete_topic("all-orders")
         operations = (secured.CREATE, secured.READ, secured.WRITE, secured.DESCRIBE_CONFIGS)
-        secured.allow(self.hub, {secured.TOPIC: operations})
+        secured.allow(self.hub, {secured.TOPIC: operations, secured.CLUSTER: [secured.DESCRIBE]})
         self.run_opening("authentication.md")
 
         admin.commit(self.source, "billing-eu", "orders", {0: 700})

@@ -126,7 +126,8 @@ class Findings(unittest.TestCase):
 
     def test_the_page_says_which_codes_a_switch_can_accept(self) -> None:
         folder = REPOSITORY / "proxy/jobs/switching"
-        codes = dict(re.findall(r'FindingType (\w+)\{\s*(?:\.code = )?"(\w+)"', (folder / "journal/finding_types.hpp").read_text()))
+        types = (folder / "journal/finding_types.hpp").read_text()
+        codes = dict(re.findall(r'FindingType (\w+)\{\s*(?:\.code = )?"(\w+)"', types))
         names = re.findall(r"&found::(\w+)", (folder / "preflight/options.cpp").read_text())
         self.assertIn("uncommitted", names)
         self.assertEqual(self.accepted_by("switch"), {codes[name] for name in names})

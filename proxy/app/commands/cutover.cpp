@@ -88,6 +88,8 @@ int run_command(const std::string& name, CutoverCommand& command,
 int promote(CutoverCommand command) {
   using Part = CutoverCommand::Part;
   return run_command("promote", command, [&](cutover::Context& context) {
+    // A rehearsal runs beside the applications, so their groups only get a warning.
+    if (command.is_dry_run) context.config.accepted.insert(assessment::kinds::group_active.code);
     if (command.part == Part::cancel) return cutover::make_cancellation(context);
     return cutover::make_promotion(context,
                                    {command.part != Part::commit, command.part != Part::prepare, command.fences});

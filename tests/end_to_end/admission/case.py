@@ -35,11 +35,11 @@ _KINDS = {
 
 @functools.cache
 def cluster(kind, side):
-    """`root` is a super user. `mirror` may do what the jobs need, and `team` gets its permissions from a test."""
+    """`root` is a super user. `mirror` may do the jobs, `team` what a test grants, and `guest` nothing."""
     authority = Authority()
     authority.issue("broker")
     new = secured.SecuredCluster(VERSION, authority, 0, extra=_KINDS[kind])
-    for user in ("root", "team"):
+    for user in ("root", "team", "guest"):
         new.format_arguments += ["--add-scram", f"SCRAM-SHA-512=[name={user},password={secured.PASSWORD}]"]
     if kind == "external":
         new.classes = jvm.compile_class(VERSION, pathlib.Path(__file__).with_name("ExternalAuthorizer.java"))

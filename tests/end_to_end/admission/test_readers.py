@@ -7,7 +7,9 @@ import unittest
 from tests.end_to_end import admin, log_events
 from tests.end_to_end.admission import case
 from tests.end_to_end.admission.case import JOBS, PROBLEM, Job, Site, offered
+from tests.end_to_end.mirror.test_access_sync import ALL, acl, create
 from tests.end_to_end.mirror.topic_list_case import write
+from tests.end_to_end.secured import READ
 
 SHARES = "authorizers"
 _WAYS = (
@@ -79,6 +81,18 @@ class Readers(case.AdmissionCase):
                 source, destination = (Site(side, setting, "mirror") for side in ("source", "destination"))
                 source.create(f"ordinary-{kind}")
                 Job(kind, source, destination, f"ordinary-{kind}").once()
+
+        self.each_job(test)
+
+    def test_a_destination_whose_acls_cannot_be_listed_may_be_open(self):
+        source, destination = Site("source", "denies", "mirror"), Site("destination", "denies", "team")
+        create(destination.cluster, acl("team", ALL, "unseen-*"), acl("team", ALL, "__*"), acl("*", READ, "unseen-*"))
+
+        def test(kind):
+            source.create(f"unseen-{kind}")
+            output = Job(kind, source, destination, f"unseen-{kind}").once(exit_code=1)
+            self.assertIn("the destination does not list its ACLs", output)
+            self.assertEqual(destination.count(f"unseen-{kind}"), 0)
 
         self.each_job(test)
 

@@ -19,7 +19,7 @@ from tests.support.process import wait_until
 
 SHARES = "authorizers"
 SOURCE, HUB = Site("source", "none"), Site("destination", "none")
-OTHER_SOURCE = Site("source", "allows")
+OTHER_SOURCE = Site("second source", "none")
 COMPACTED = {"cleanup.policy": "compact"}
 DAY = 86_400_000  # ms
 
@@ -34,8 +34,8 @@ def acquired_by_worker(site, group, topic):
 
 
 def command(service, *words):
-    file = service.directory / "mirrorpid.yaml"
-    return subprocess.run([mirrorpid.program(), *words, "--config", file], capture_output=True, text=True, timeout=TIMEOUT)
+    line = [mirrorpid.program(), *words, "--config", service.directory / "mirrorpid.yaml"]
+    return subprocess.run(line, capture_output=True, text=True, timeout=TIMEOUT)
 
 
 class Records(case.AdmissionCase):
@@ -128,7 +128,7 @@ class Records(case.AdmissionCase):
             with self.subTest(topic):
                 for site in (SOURCE, OTHER_SOURCE):
                     site.cluster.create_topic(topic)
-                    source_topics.produce(site.cluster, topic, [(site.kind.encode(), value)] * 3, headers=headers)
+                    source_topics.produce(site.cluster, topic, [(site.side.encode(), value)] * 3, headers=headers)
                 Job("merge", SOURCE, HUB, topic).once()
                 output = Job("merge", OTHER_SOURCE, HUB, topic).once(exit_code=exit_code)
                 self.assertEqual(offered(output), {f"shared_registry:{topic}"} if exit_code else set())

@@ -41,13 +41,32 @@ class Selection(case.AdmissionCase):
 
         self.each_job(test)
 
+    def test_a_failover_fails_for_such_a_pattern(self):
+        create(DENIES.cluster, acl("team", READ, "*", GROUP), acl("team", DESCRIBE, "kafka-cluster", CLUSTER))
+        create(DENIES.cluster, acl("team", ALL, "lost-a*"))
+        DENIES.create("lost-a")
+        job = Job("mirror", DENIES, CLOSED, "lost-.*")
+        job.once(exit_code=1)
+        self.assertIn("[hidden_topics]", job.run("failover", "--yes", "--accept", "source_responds", exit_code=1))
+        job.run("failover", "--yes", "--accept", "hidden_topics:lost-.*")
+
+    def test_a_source_that_allows_everyone_may_hide_topics_while_its_acls_cannot_be_listed(self):
+        site = Site("source", "allows", "guest")
+        site.create("listed-a")
+        create(site.cluster, acl("payroll", READ, "listed-b"))
+        output = Job("merge", site, CLOSED, "listed-.*").once(exit_code=1)
+        self.assertEqual(offered(output), {"hidden_topics:listed-.*"})
+        Job("merge", site, CLOSED, "listed-a").once()
+
     def test_the_list_of_groups_is_incomplete_without_describe_on_the_cluster(self):
         ALLOWS.create("guarded")
         create(ALLOWS.cluster, acl("payroll", READ, "guarded", GROUP))
         admin.commit(ALLOWS.cluster, "guarded", "guarded", {0: 40})
         job = Job("mirror", ALLOWS, CLOSED, "guarded")
         job.once(exit_code=1)
-        self.assertRegex(job.run("status", exit_code=PROBLEM), r"(?s)no_groups.*kafka-acls\.sh|kafka-acls\.sh.*no_groups")
+        report = job.run("status", exit_code=PROBLEM)
+        self.assertIn("no_groups", report)
+        self.assertIn("--operation Describe --cluster", report)
 
         create(ALLOWS.cluster, acl("team", DESCRIBE, "kafka-cluster", CLUSTER))
         self.assertIn("--group '*'", job.run("mirror", "--dry-run", exit_code=PROBLEM))

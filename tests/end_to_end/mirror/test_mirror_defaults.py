@@ -89,7 +89,8 @@ class Groups(DefaultsCase):
         self.once("active-in --groups active")
         admin.subscribe(self.a, "active", "active-in", [0])
         self.find(self.call(3, f"promote {self.forth} active-in --yes"), "group_active", "active")
-        self.call(0, f"promote {self.forth} active-in --yes --accept group_active")
+        self.find(self.call(0, f"promote {self.forth} active-in --dry-run"), "group_active", "active")
+        self.call(0, f"promote {self.forth} active-in --yes --accept group_active:active")
 
     def test_a_stopped_partition_holds_the_offsets_and_the_copy_keeps_their_records(self):
         self.start_group("held")

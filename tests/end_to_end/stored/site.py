@@ -4,7 +4,7 @@ import pathlib
 import re
 import shutil
 
-from tests.end_to_end import admin, kafka
+from tests.end_to_end import admin, kafka, secured
 from tests.end_to_end.mirror.cutover.site import Site
 
 ARCHIVE = pathlib.Path(__file__).with_name("clusters.tar.xz")
@@ -27,5 +27,7 @@ class StoredSite(Site):
         return super()._spawn(node, with_format=False)
 
     def wait_ready(self):
-        kafka.Cluster.wait_ready(self)  # the files have the ACLs
+        kafka.Cluster.wait_ready(self)  # the files have the ACLs, except for this upgrade step of 0.12
+        for user in ("reader", "promoter"):
+            secured.allow(self, {secured.CLUSTER: [secured.DESCRIBE]}, f"User:{user}")
         admin.committed(self, "none", "none")

@@ -75,6 +75,15 @@ TEST_CASE("a destination that needs no credentials is open, whatever its ACLs sa
   CHECK_FALSE(remedy_for(source, destination, {"open_copy:news", "open_copy:b=closed"}).empty());
 }
 
+TEST_CASE("a source that we read without credentials is public only as far as its rules say") {
+  auto source = with_authorizer("a", Readers::restricted);
+  source.is_anonymous = true;
+  const auto destination = with_authorizer("b", Readers::restricted, {reading("User:*")});
+  CHECK_FALSE(remedy_for(source, destination).empty());
+  source.acls = {reading("User:ANONYMOUS")};
+  CHECK(remedy_for(source, destination).empty());
+}
+
 TEST_CASE("a pattern's stems are the names and prefixes that ACLs must cover") {
   const auto stems = [](const char* pattern) {
     std::set<std::string> texts;

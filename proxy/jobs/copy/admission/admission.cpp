@@ -14,11 +14,11 @@ constexpr std::chrono::seconds lifetime{20};
 // A list of groups needs every broker, and one that hangs must not keep the topics from starting.
 constexpr std::chrono::seconds groups_patience{5};
 
-// What was last known stands while a coordinator is away.
+// A topic stays among them, because the list of groups is incomplete while a coordinator is away.
 Async<> read_share_topics(kafka::Client& cluster, std::set<std::string>& topics) {
   try {
     auto found = co_await survey_share_topics(cluster);
-    topics = std::move(found);
+    topics.merge(found);
   } catch (const kafka::Error& error) {
     log::debug("the share groups are not known", {{"reason", error.what()}});
   }

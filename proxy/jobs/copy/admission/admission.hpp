@@ -30,6 +30,14 @@ class Admission {
   bool may_miss_groups() const {
     return std::ranges::any_of(selection_problems_, [](const Finding& one) { return !one.is(found::hidden_topics); });
   }
+  // The patterns of the others.
+  std::vector<std::string> blind_patterns() const {
+    std::vector<std::string> patterns;
+    for (const auto& problem : selection_problems_)
+      if (problem.is(found::hidden_topics)) patterns.append_range(problem.subjects);
+    return patterns;
+  }
+
   // Logs which cluster has an authorizer that cannot be inspected, unless it has said so before.
   void announce_external_authorizers();
 

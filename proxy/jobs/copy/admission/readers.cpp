@@ -53,10 +53,11 @@ Readers readers_of(const ReadAccess& access, const AcceptedCodes& accepted, cons
   return access.without_acls == Readers::unknown ? stated_readers(access, accepted) : access.without_acls;
 }
 
-// Whether the topic is meant for clients without credentials. An ACL still counts where we read without any, because
-// that may be an internal listener with ANONYMOUS as a super user.
+// Whether the topic is meant for clients without credentials. Our reading it so shows that only if ANONYMOUS is no
+// super user, as it often is at an internal listener. A super user could list the ACLs.
 bool is_public(const ReadAccess& source, const std::string& topic) {
-  return source.is_anonymous && (!source.has_acls_on(topic) || lets_read(source, anonymous_principal, topic));
+  return source.is_anonymous &&
+         (source.authorizer == Authorizer::unlisted || lets_read(source, anonymous_principal, topic));
 }
 
 bool drops_login(const ReadAccesses& both) {
@@ -72,7 +73,8 @@ Opening opening_of(const ReadAccesses& both, const config::Copy& config, const s
   const auto& destination = both.destination;
   std::string acls = "ACLs for its readers and for this job";
   if (both.source.has_acls_on(topic) && std::string_view(config.kind()) == "mirror")
-    acls = fmt::format("ACLs, for example with {}", config.is_from_file() ? "`acls: true`" : "--acls");
+    acls = fmt::format("ACLs. {} copies the source's, and also those of groups, which can lock their other users out",
+                       config.is_from_file() ? "`acls: true`" : "--acls");
   if (destination.authorizer == Authorizer::none)
     return {"the destination has no authorizer", "Give the destination an authorizer, and the copy " + acls};
   if (destination.has_acls_on(copy)) return {"an ACL at the destination lets User:* read the copy", "Remove that ACL"};

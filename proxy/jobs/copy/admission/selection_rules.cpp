@@ -57,7 +57,8 @@ std::vector<Stem> expand(const boost::regex& pattern) {
 
 std::string describe(const Stem& stem) {
   if (!stem.is_prefix) return "such as " + stem.text;
-  return stem.text.empty() ? "because no ACL lets it describe all topics" : "among those that begin with " + stem.text;
+  return stem.text.empty() ? "because no ACL lets it describe all topics"
+                           : fmt::format("among those that begin with '{}'", stem.text);
 }
 
 }  // namespace
@@ -77,13 +78,16 @@ std::vector<Stem> stems_of(const std::string& pattern) {
 std::vector<Objection> judge_topic_patterns(const std::map<std::string, HiddenTopics>& by_pattern) {
   std::vector<Objection> objections;
   objections.reserve(by_pattern.size());
-  for (const auto& [pattern, hidden] : by_pattern)
-    objections.push_back(
-        {&found::hidden_topics, pattern,
-         log::printable("the pattern can match topics that the source hides from this user, " + describe(hidden.stem) +
-                        ". Such a topic is never copied"),
-         fmt::format("Select only what this user may read, or grant it the rest with `{}`", hidden.grant),
-         "If the hidden topics are meant to stay behind"});
+  for (const auto& [pattern, hidden] : by_pattern) {
+    const auto place = hidden.is_certain ? describe(hidden.stem) : "if their ACLs name only other users";
+    const auto* step =
+        hidden.is_certain ? "Select only what this user may read, or grant it the rest" : "Let this user list the ACLs";
+    objections.push_back({&found::hidden_topics, pattern,
+                          log::printable("the pattern can match topics that the source hides from this user, " + place +
+                                         ". Such a topic is never copied"),
+                          fmt::format("{} with `{}`", step, hidden.grant),
+                          "If the hidden topics are meant to stay behind"});
+  }
   return objections;
 }
 

@@ -13,7 +13,7 @@ struct Stem {
   bool is_prefix;
 
   // The name itself, or a made-up one that only an ACL for this prefix or a shorter one covers.
-  std::string probe() const { return is_prefix ? text + "mirrorpid-probe" : text; }
+  std::string probe() const { return is_prefix ? text + "0probe" : text; }
   bool operator==(const Stem&) const = default;
 };
 
@@ -23,7 +23,8 @@ std::vector<Stem> stems_of(const std::string& pattern);
 
 struct HiddenTopics {
   Stem stem;
-  std::string grant;  // the command that lets our user copy them
+  std::string grant;       // the command that lets our user copy them, or list the ACLs
+  bool is_certain = true;  // false: the source may allow everyone, and then hides just the topics that have ACLs
 };
 
 std::vector<Objection> judge_topic_patterns(const std::map<std::string, HiddenTopics>& by_pattern);

@@ -14,8 +14,6 @@ namespace {
 using kafka::Permission;
 using kafka::Permissions;
 
-enum class Side { source, destination };
-
 // A super user lacks nothing. These two exist for topics and for the cluster, and are rarely both granted.
 bool shows_refusal(const Permissions& permissions) {
   return permissions.lacks(Permission::alter) || permissions.lacks(Permission::alter_configs);
@@ -44,14 +42,13 @@ std::optional<std::string> name_without_acls(const ReadAccess& access) {
   return std::nullopt;
 }
 
-// What our user may do to a topic without ACLs, anybody may do, unless ours is a super user. Where the ACLs are not
-// listed, ours is none, but an ACL for all topics may name it or everybody.
+// What our user may do to a topic without ACLs, anybody may do, unless ours is a super user.
 Async<Readers> probe_default(kafka::Client& client, const ReadAccess& access) {
   const auto name = name_without_acls(access);
   if (!name) co_return Readers::unknown;
   const auto permissions = co_await client.topic_permissions(*name);
   if (permissions.lacks(Permission::read)) co_return Readers::restricted;
-  if (!permissions.is_known() || access.authorizer != Authorizer::listed) co_return Readers::unknown;
+  if (!permissions.is_known()) co_return Readers::unknown;
   const bool is_ordinary = co_await is_ordinary_user(client, access.acls);
   co_return is_ordinary ? Readers::everybody : Readers::unknown;
 }
@@ -65,18 +62,19 @@ Async<Authorizer> list_acls(kafka::Client& client, kafka::Acls& acls) {
     co_return Authorizer::listed;
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
-    co_return error.is_authorization_failure() ? Authorizer::unlisted : Authorizer::external;
+    co_return error.code() == kafka::Code::unsupported_api ? Authorizer::external : Authorizer::unlisted;
   }
 }
 
-Async<ReadAccess> survey_access(kafka::Client& client, Side side) {
+Async<ReadAccess> survey_access(kafka::Client& client, Readers if_unlisted) {
   ReadAccess access{client.metadata().cluster_id, client.cluster().principal() == anonymous_principal};
   access.authorizer = co_await list_acls(client, access.acls);
   if (access.authorizer == Authorizer::none) co_return access;
   access.without_acls = Readers::restricted;
   access.describe_grant = client.cluster().grant_advice({{"Describe"}, {"--cluster"}});
-  bool may_allow_everyone = access.authorizer == Authorizer::unlisted && side == Side::destination;
-  if (access.authorizer == Authorizer::listed) may_allow_everyone = co_await client.may_allow_everyone();
+  if (access.authorizer == Authorizer::unlisted) access.without_acls = if_unlisted;
+  if (access.authorizer != Authorizer::listed) co_return access;
+  const bool may_allow_everyone = co_await client.may_allow_everyone();
   if (may_allow_everyone) access.without_acls = co_await probe_default(client, access);
   co_return access;
 }
@@ -153,7 +151,7 @@ Async<> add_share_topics(kafka::Client& cluster, kafka::Group group, std::set<st
 }  // namespace
 
 Async<ReadAccess> survey_source(kafka::Client& source) {
-  return source.retry([&source](kafka::Freshness) { return survey_access(source, Side::source); });
+  return source.retry([&source](kafka::Freshness) { return survey_access(source, Readers::restricted); });
 }
 
 Async<ReadAccesses> survey_readers(kafka::Client& source, kafka::Client& destination) {
@@ -161,7 +159,7 @@ Async<ReadAccesses> survey_readers(kafka::Client& source, kafka::Client& destina
   both.source = co_await survey_source(source);
   if (both.source.is_anonymous && both.source.authorizer == Authorizer::none) co_return both;  // all is public
   both.destination =
-      co_await destination.retry([&](kafka::Freshness) { return survey_access(destination, Side::destination); });
+      co_await destination.retry([&](kafka::Freshness) { return survey_access(destination, Readers::unknown); });
   co_return both;
 }
 
@@ -177,12 +175,20 @@ Async<std::map<std::string, HiddenTopics>> survey_hidden_topics(kafka::Client& s
     for (const auto& pattern : config.topics)
       for (const auto& stem : stems_to_probe(pattern, config, access, source.metadata()))
         probes.push_back({pattern, stem, permissions_on(source, stem.probe())});
+  // Where everyone is allowed, nothing is refused on a topic without ACLs.
+  bool may_allow_everyone = false;
+  if (access.authorizer == Authorizer::unlisted && !probes.empty()) {
+    const auto unrelated = co_await permissions_on(source, Stem{"0-", true}.probe());
+    may_allow_everyone = !unrelated.is_hidden && !shows_refusal(unrelated);
+  }
   std::map<std::string, HiddenTopics> hidden;
   for (auto& probe : probes) {
     const auto permissions = co_await probe.permissions;
     if (permissions.is_hidden && !hidden.contains(probe.pattern))
       hidden[probe.pattern] = {probe.stem,
                                source.cluster().grant_advice({{"Read", "DescribeConfigs"}, {resource_of(probe.stem)}})};
+    if (may_allow_everyone && probe.stem.is_prefix)
+      hidden.try_emplace(probe.pattern, probe.stem, access.describe_grant, false);
   }
   co_return hidden;
 }
@@ -213,7 +219,7 @@ Async<UnmatchedGroups> survey_unmatched_groups(kafka::Client& source, GroupChoic
   UnmatchedGroups unmatched;
   if (choice.patterns.empty() || std::ranges::contains(choice.patterns, ".*")) co_return unmatched;
   auto listing = co_await source.list_groups();
-  if (!listing.errors.empty()) co_return unmatched;
+  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
   auto& groups = listing.groups;
   std::erase_if(groups, [&](const kafka::Group& one) {
     return one.id == choice.own_group || one.id.starts_with(mirror_group_prefix);

@@ -14,7 +14,7 @@ Async<std::map<std::string, HiddenTopics>> survey_hidden_topics(kafka::Client& s
                                                                 const ReadAccess& access);
 
 Async<GroupVisibility> survey_group_visibility(kafka::Client& source, GroupChoice choice);
-// Empty while a broker does not list its groups.
+// Throws while a broker does not list its groups.
 Async<UnmatchedGroups> survey_unmatched_groups(kafka::Client& source, GroupChoice choice, std::set<std::string> topics);
 
 // Those that the share groups use which our user may describe.

@@ -39,7 +39,8 @@ TopicRecord::MirrorOptions read_options(const boost::json::value& json) {
           .starts_latest = optional_field<bool>(json, "starts_latest"),
           .skips_groups = optional_field<bool>(json, "skips_groups"),
           .has_hidden_groups = optional_field<bool>(json, "hidden_groups"),
-          .accepts_open_copy = optional_field<bool>(json, "open_copy")};
+          .accepts_open_copy = optional_field<bool>(json, "open_copy"),
+          .blind_patterns = optional_field<std::vector<std::string>>(json, "hidden_topics")};
 }
 
 boost::json::object to_json(const TopicRecord::Replicas& replicas) {
@@ -176,6 +177,8 @@ std::string serialize(const TopicRecord& record) {
   if (mirror.starts_latest) json["mirror"].as_object()["starts_latest"] = true;
   if (mirror.skips_groups) json["mirror"].as_object()["skips_groups"] = true;
   if (mirror.has_hidden_groups) json["mirror"].as_object()["hidden_groups"] = true;
+  if (!mirror.blind_patterns.empty())
+    json["mirror"].as_object()["hidden_topics"] = boost::json::value_from(mirror.blind_patterns);
   if (mirror.accepts_open_copy) json["mirror"].as_object()["open_copy"] = true;
   if (!record.upstream_ends.empty()) json["upstream_ends"] = value_from(record.upstream_ends);
   if (record.began_at > 0) json["began_at"] = record.began_at;

@@ -69,6 +69,7 @@ struct TopicRecord {
     bool skips_groups = false;       // `groups: []`. Releases up to 0.10 also had no `groups` by default
     bool has_hidden_groups = false;  // its `groups` may not find all groups that they are meant for
     bool accepts_open_copy = false;
+    std::vector<std::string> blind_patterns = {};  // of its `topics`: they can match topics that the source hides
 
     // Takes the group and the source of `other`, and syncs what either does.
     void add(const MirrorOptions& other);

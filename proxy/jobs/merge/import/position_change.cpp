@@ -61,6 +61,7 @@ Async<> commit_through_instances(const group_move::NamedMerge& merge, const Posi
   auto& scheduler = clusters->scheduler;
   co_await clusters->positions.refresh();
   co_await put_requests(*clusters, plan, scheduler.timestamp() + 10min / 1ms);
+  log::info("waiting up to a minute for the instances, which must have reloaded the file with `paused`");
   std::set<std::string> waiting;
   const kafka::Group group{plan.group};
   for (const auto deadline = scheduler.now() + patience;; co_await scheduler.sleep(500ms)) {

@@ -128,7 +128,8 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
   std::vector<std::string> idle;
   for (const auto& entry : by_destination) {
     const auto is_idle = [&](const SelectedTopic& one) {
-      return !busy.contains(one.name) && is_settled(entry.first, one);
+      return !busy.contains(one.name) && is_settled(entry.first, one) &&
+             !clusters_.admission.judge(one.name, entry.first);
     };
     if (!std::ranges::contains(findings_, Severity::problem, &Finding::severity) &&
         std::ranges::all_of(entry.second, is_idle))

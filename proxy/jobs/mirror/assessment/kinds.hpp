@@ -48,7 +48,7 @@ inline constexpr Kind source_responds{       {"source_responds", "", ": "},
 inline constexpr Kind unmatched{             {"unmatched"},            {none,    stop,    stop,    fail,    stop}};
 inline constexpr Kind reserved{              {"missing"},              {none,    stop,    stop,    none,    none}};
 inline constexpr Kind hidden_topics{         admission::found::hidden_topics,
-                                                                       {stop,    stop,    stop,    none,    stop}};
+                                                                       {stop,    stop,    stop,    lack,    stop}};
 inline constexpr Kind left_out{              {"left_out"},             {warn,    warn,    skip,    none,    skip}};
 inline constexpr Kind merged_since{          {"left_out"},             {stop,    stop,    stop,    none,    stop}};
 inline constexpr Kind several_sources{       {"unrecorded"},           {none,    stop,    none,    stop,    none}};

@@ -27,6 +27,12 @@ void assess_selection(const Facts& facts, Collector& findings) {
         goes_by_source ? "the source has no topic that matches" : "the destination has no mirrored topic that matches",
         facts.remedy(goes_by_source ? remedies::check_source_pattern : remedies::check_copy_pattern));
   for (const auto& objection : facts.hidden_topics) findings.add(kinds::hidden_topics, objection);
+  for (const auto& topic : facts.topics)
+    if (const auto& record = topic.destination.record; !goes_by_source && is_copy_for(facts.request.purpose, record))
+      for (const auto& pattern : record->mirror.blind_patterns)
+        findings.add(kinds::hidden_topics, pattern,
+                     "the source may have hidden topics from the mirror, which have no copy",
+                     "Check that the applications' topics exist at the destination.", "If they do");
   for (const auto& name : facts.selection.reserved)
     findings.add(kinds::reserved, name, "its name at the destination is reserved", facts.remedy(remedies::avoid_name));
   for (const auto& name : facts.selection.left_out)

@@ -16,6 +16,12 @@ namespace {
 
 using kafka::OffsetSpec;
 
+// A failover cannot ask the source about them.
+void note_selection_problems(TopicRecord::MirrorOptions& options, const admission::Admission& admission) {
+  options.has_hidden_groups = admission.may_miss_groups();
+  options.blind_patterns = admission.blind_patterns();
+}
+
 // A one-off run with fewer options must not make a later promotion skip groups or ACLs.
 void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters, const std::string& topic) {
   if (clusters.is_service) options = {};
@@ -134,7 +140,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
-  record.mirror.has_hidden_groups = clusters_.admission.may_miss_groups();
+  note_selection_problems(record.mirror, clusters_.admission);
   if (!record.is_adopted) record.began_at = clusters_.scheduler.timestamp();
   if (existed_before && !record.is_adopted && !clusters_.accepts(topic_in_use, topic_.name)) {
     const auto subscribers = co_await clusters_.subscribers_of(topic_.destination_name);
@@ -249,7 +255,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   record.source_steps = clusters_.source_steps(topic_);
-  if (!clusters_.config.copies_only_records()) record.mirror.has_hidden_groups = clusters_.admission.may_miss_groups();
+  if (!clusters_.config.copies_only_records()) note_selection_problems(record.mirror, clusters_.admission);
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

@@ -14,10 +14,11 @@ ACCEPTED, FENCED, DENIED = "accepted", "fenced", "denied"
 
 # The permissions in the manual, by user. "application" gets its own from each test.
 _PERMISSIONS = {
-    "reader": {secured.TOPIC: [READ, DESCRIBE_CONFIGS], secured.GROUP: [READ]},
+    "reader": {secured.TOPIC: [READ, DESCRIBE_CONFIGS], secured.GROUP: [READ], secured.CLUSTER: [DESCRIBE]},
     "promoter": {
         secured.TOPIC: [READ, DESCRIBE_CONFIGS, ALTER_CONFIGS],
         secured.GROUP: [READ],
+        secured.CLUSTER: [DESCRIBE],
         TRANSACTIONAL_ID: [DESCRIBE],
     },
     "mirror": {

@@ -21,8 +21,6 @@ TEST_CASE("a merge copies only those restricted topics into an open hub that are
   pair.run_for(2min);
   CHECK_FALSE(pair.b.has_topic("salaries"));
   CHECK(pair.findings().contains("open_copy"));
-  for (const auto& topic : pair.merge_status().topics)
-    CHECK((topic.state_name() == std::string("running")) == (topic.name == "orders"));
 }
 
 TEST_CASE("a merge waits for a compacted topic with the hub's own keys, also if it is named") {

@@ -216,10 +216,11 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
   for (auto& topic : status.topics) {
     const auto blocks = [&](const Finding& one) {
       return stops_records(one) && one.subjects.contains(topic.name) && !one.is(merge_found::open_transaction) &&
-             !one.is(merge_found::group_behind) && !one.is(merge_found::source_fenced);
+             !one.is(merge_found::group_behind) && !one.is(merge_found::source_fenced) &&
+             !one.is(merge_found::not_running);
     };
-    if (topic.activity == Activity::running && std::ranges::any_of(status.findings.all(), blocks))
-      topic.activity = Activity::blocked;
+    topic.is_blocked = (topic.activity == Activity::starting || topic.activity == Activity::running) &&
+                       std::ranges::any_of(status.findings.all(), blocks);
   }
   co_await complete_list(*clusters, topics.unlisted(), selection, status);
   std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return status.unlisted.contains(topic.name); });

@@ -15,9 +15,8 @@ struct PartitionLag {
   bool is_held = false;  // all is merged up to an open transaction that the merge has seen
 };
 
-// `starting`: a service has the merge, but no instance has subscribed to the topic yet. `blocked`: one has, but a
-// problem keeps records from being merged.
-enum class Activity { stopped, starting, running, paused, blocked };
+// `starting`: a service has the merge, but no instance has subscribed to the topic yet.
+enum class Activity { stopped, starting, running, paused };
 
 struct MergedTopicStatus {
   std::string name, destination;
@@ -26,9 +25,12 @@ struct MergedTopicStatus {
   std::vector<PartitionLag> partitions = {};  // those that could be measured
   std::size_t unmeasured = 0;
 
+  bool is_blocked = false;  // the merge runs, but a problem keeps the topic's records from being merged
+
   bool is_being_merged() const { return activity >= Activity::running; }
   const char* state_name() const {
-    return std::array{"stopped", "starting", "running", "paused", "blocked"}.at(static_cast<std::size_t>(activity));
+    if (is_blocked) return "blocked";
+    return std::array{"stopped", "starting", "running", "paused"}.at(static_cast<std::size_t>(activity));
   }
   std::int64_t lag() const;
   std::optional<std::int64_t> behind_ms() const;  // of the partition that is furthest behind
