@@ -8,6 +8,7 @@ import unittest
 
 from tests.end_to_end import admin, kafka, secured
 from tests.end_to_end.merge.merging import TIMEOUT
+from tests.end_to_end.mirror.test_access_sync import acl, create
 from tests.end_to_end.pages import Page, code_blocks
 from tests.support import mirrorpid
 from tests.support.authority import Authority
@@ -25,8 +26,9 @@ LOGIN = {
 def _guide_acls(is_hub, topic):
     """The guide's ACLs for that side, with `topic` in the place of its own."""
     (script,) = code_blocks(Page("docs/merge-guide.md", {}).sections["Grant access"], "bash")
-    for line in re.findall(r"\$allow (.*)", script.replace("\\\n", "").split("\ndone\n")[is_hub]):
-        for kind, name in re.findall(r"--(topic|group) (\S+)", line):
+    script = script.replace("\\\n", "").replace("--cluster", "--cluster kafka-cluster")
+    for line in re.findall(r"\$allow (.*)", script.split("\ndone\n")[is_hub]):
+        for kind, name in re.findall(r"--(topic|group|cluster) (\S+)", line):
             for operation in re.findall(r"--operation (\w+)", line):
                 yield {
                     "resource_type": getattr(secured, kind.upper()),
@@ -58,6 +60,11 @@ def _has_acls(cluster, topic, operation, permission=secured.ALLOW):
 def grant(cluster, topic, is_hub):
     admin.call(cluster, "CreateAcls", 3, {"creations": list(_guide_acls(is_hub, topic))})
     wait_until(lambda: _has_acls(cluster, topic, secured.READ), TIMEOUT, f"the ACLs of {topic}")
+
+
+def grant_prefix(source, prefix):
+    """What a pattern needs in addition."""
+    create(source, *(acl(secured.USER, one, f"{prefix}*") for one in (secured.READ, secured.DESCRIBE_CONFIGS)))
 
 
 def revoke(cluster, topic, operation=1):

@@ -70,7 +70,7 @@ class Checklist(guide_sites.GuideCase):
     def test_a_topic_that_loses_its_acl_is_a_problem_and_a_deleted_one_is_not(self):
         for topic in ("night-1", "night-2"):
             self.create(topic, self.eu, 5)
-        self.write_file(merges=[self.job("eu", "night-.*")])
+        self.write_file(merges=[self.job("eu", "night-.*", accept=["hidden_topics:night-.*"])])  # ACLs by topic
         service = self.serve()
         for topic in ("night-1", "night-2"):
             self.wait_for_records(topic, 5)
@@ -88,11 +88,12 @@ class Checklist(guide_sites.GuideCase):
             for command in ("status", "verify"):
                 self.assertEqual(codes(self.report(0, command)), [])
         self.assertEqual(service.terminate(), 0)
-        self.run_with_flags(0, "merge", "eu", "night-.*", "--once")
+        self.run_with_flags(0, "merge", "eu", "night-.*", "--once", "--accept", "hidden_topics:night-.*")
 
     def test_a_topic_that_is_deleted_with_a_backlog_is_a_loss(self):
         for topic in ("lost-1", "lost-2"):
             self.create(topic, self.us)
+        guide_sites.grant_prefix(self.us, "lost-")
         self.run_with_flags(0, "merge", "us", "lost-.*", "--once")
         guide_sites.revoke(self.hub, "lost-1", secured.WRITE)
         write(self.us, "lost-1", numbered("unmerged", 7))

@@ -114,7 +114,7 @@ class Guide(unittest.TestCase):
         )
         self.shell.expect(
             f"mirrorpid merge --from {self.hub.login_bootstrap('secure')[0]} --source-config hub.properties"
-            f" --source-id hub --to {self.archive.bootstrap[0]} all-orders --once",
+            f" --source-id hub --to {self.archive.bootstrap[0]} all-orders --once --accept open_copy:all-orders",
             "... info all is copied records=2000 stopped_partitions=0 refused_topics=0 ...\n",
         )
 

@@ -157,6 +157,7 @@ class Takeover(unittest.TestCase):
             cluster.format_arguments += ["--add-scram", f"SCRAM-SHA-512=[name={COPIER},password={secured.PASSWORD}]"]
         self.start_clusters(*clusters)
         secured.allow(self.hub, {secured.TOPIC: [secured.READ]}, name="mm2-offsets.eu.internal")
+        guide_sites.grant_prefix(self.eu, "payments-")
         for topic in TOPICS:
             guide_sites.grant(self.eu, topic, is_hub=False)
             guide_sites.grant(self.hub, f"eu.{topic}", is_hub=True)

@@ -34,6 +34,7 @@ def setUpModule():
     for cluster in (_filtered, _secured):
         unittest.addModuleCleanup(cluster.close)
     kafka.start_all([_filtered, _secured])
+    secured.allow(_secured, {secured.TOPIC: [READ]}, "User:*", "orders")  # it is merged into an open cluster
     for cluster, topic in ((_filtered, "payments"), (_secured, "orders")):
         cluster.create_topic(topic)
         records = source_topics.records(10)

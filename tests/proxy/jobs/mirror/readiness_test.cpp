@@ -162,7 +162,8 @@ TEST_CASE("ACLs that were never synced are not ready, and failover warns") {
   Pair pair(secured, secured);
   pair.create_orders();
   pair.a.remove_acl(allow(mirror_user, Operation::alter, "kafka-cluster", Acl::Resource::cluster));
-  pair.forth.config.groups = {"billing"};  // without that permission, a pattern could miss groups
+  pair.forth.config.topics = {"orders"};  // without that permission, patterns could miss something
+  pair.forth.config.groups = {"billing"};
   pair.start();
   CHECK(pair.status(pair.forth).reasons.contains("acls"));
   SECTION("as they are") {
