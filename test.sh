@@ -25,7 +25,7 @@ export AWS_EC2_METADATA_DISABLED=true  # tests of the instance metadata name a m
 source scripts/testing/parts.sh
 
 long_parts=(simulations planted-bugs sanitizers threads
-  kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch}
+  kafka-{upgrades,guides,proxy,admission,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch}
   installation deployment compilers fuzz)
 all_parts=(default rest "${long_parts[@]}")
 parts=()

@@ -36,8 +36,8 @@ ONLY_CI = Tests()
 GUIDES = modules("test_*")  # the modules at the top, which span the jobs
 PROXY = GUIDES | modules("proxy/*")
 # The tests of one job can run another, for which they need its command or its key in the file.
-MERGE = GUIDES | modules("merge/*") | Tests(words=("merge", "merges"))
-MIRROR = GUIDES | modules("mirror/*") | Tests(words=("mirror", "mirrors"))
+MERGE = GUIDES | modules("merge/*", "admission/*") | Tests(words=("merge", "merges"))
+MIRROR = GUIDES | modules("mirror/*", "admission/*") | Tests(words=("mirror", "mirrors"))
 SWITCH = GUIDES | modules("switch/*")
 ON_KAFKA = modules("*")
 IMPORTS = GUIDES | modules(*in_package("merge", "*_import_* *_following *_takeover")) | Tests(words=("import",))

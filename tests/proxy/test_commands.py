@@ -432,14 +432,14 @@ class SwitchAccept(CommandCase):
 
     def test_uncommitted_takes_a_group_alone_or_in_a_list(self):
         groups = "billing", "a:b c", "with,comma", "a,uncommitted:b", "a,login_untested"
-        for value in (*(f"uncommitted:{group}" for group in groups), "login_untested,uncommitted:a"):
+        for value in (*(f"uncommitted:{group}" for group in groups), "login_untested:shop,uncommitted:a"):
             with self.subTest(value):
                 self.assertIn("absent.yaml", self.complaint(value))
 
-    def test_an_empty_group_and_a_group_after_another_code_are_refused(self):
-        for value in ("uncommitted:", "login_untested:billing", "uncomitted:billing"):
+    def test_an_empty_subject_and_an_unknown_code_are_refused(self):
+        for value in ("uncommitted:", "uncomitted:billing"):
             with self.subTest(value):
-                self.assertRegex(self.complaint(value), f"--accept: '{value}' is not one of .*uncommitted:GROUP")
+                self.assertRegex(self.complaint(value), f"--accept: '{value}' is not one of .*CODE:SUBJECT")
 
 
 class Shipped(unittest.TestCase):
